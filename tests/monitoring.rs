@@ -67,7 +67,7 @@ fn every_recorded_metric_is_described() {
         recorded.filter_map(|text| text.split('"').nth(1)).filter(|n| n.starts_with("brigade_")).collect();
     assert!(names.len() > 5);
     for name in names {
-        assert!(described.contains(&format!("(\"{name}\", ")), "{name} has no description in RECORDED");
+        assert!(described.contains(&format!("\"{name}\",")), "{name} has no description in RECORDED");
     }
 }
 

@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use brigade_protocol::Millis;
+use brigade_protocol::{Id, Millis};
 
+use crate::chain_clock::{ChainClock, WrongClock};
 use crate::kitchens::directory::Now;
 use crate::options::Options;
 use crate::store::{BackendState, Store};
@@ -19,6 +20,9 @@ pub(crate) struct Core {
     store: Store,
     clock: Clock,
     wall_clock: Clock,
+    chain_clock: Mutex<ChainClock>,
+    /// The ID of the latest hold, and the monotonic time at which this instance first saw it.
+    pub hold_seen: Mutex<Option<(u64, Millis)>>,
     /// A copy of the row that all instances share.
     pub state: Mutex<BackendState>,
     /// When each background task last began its loop.
@@ -27,7 +31,8 @@ pub(crate) struct Core {
 
 impl Core {
     pub fn new(options: Options, store: Store, clock: Clock, wall_clock: Clock) -> Self {
-        Self { options, store, clock, wall_clock, state: Mutex::default(), pulses: Mutex::default() }
+        let (chain_clock, hold_seen, state, pulses) = Default::default();
+        Self { options, store, clock, wall_clock, chain_clock, hold_seen, state, pulses }
     }
 
     pub fn options(&self) -> &Options {
@@ -38,7 +43,29 @@ impl Core {
         &self.store
     }
 
+    /// Returns the monotonic time, and the wall-clock time on which the chain agrees.
     pub fn now(&self) -> Now {
+        let mut chain_clock = self.chain_clock.lock();
+        let machine = self.read_machine_clocks();
+        Now { wall: chain_clock.correct(machine), ..machine }
+    }
+
+    pub fn read_machine_clocks(&self) -> Now {
         Now { ms: (self.clock)(), wall: (self.wall_clock)() }
+    }
+
+    /// A serverless instance ignores the kitchens' clocks, because its monotonic clock may stop between requests.
+    pub fn note_kitchen_clock(&self, kitchen: &Id, wall: u64, has_sole_kitchen: bool) {
+        if !self.options.serverless {
+            self.chain_clock.lock().note_kitchen(kitchen, wall, (self.clock)(), has_sole_kitchen);
+        }
+    }
+
+    pub fn is_time_disputed(&self) -> bool {
+        self.chain_clock.lock().is_disputed()
+    }
+
+    pub fn list_wrong_clocks(&self) -> Vec<WrongClock> {
+        self.chain_clock.lock().list_wrong_clocks(self.read_machine_clocks())
     }
 }

@@ -1,10 +1,12 @@
 //! The public methods of `Backend` that one of its parts carries out. Programs that were written against a release call them.
 
 use brigade_api::backend::kitchen::KitchenChanges;
+use brigade_api::backend::overview::ComparedPage;
 use brigade_protocol::Id;
 use brigade_protocol::envelope::{AnswerEnvelope, RequestEnvelope};
 use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
 
+use crate::kitchens::overview::OverviewQuery;
 use crate::new_order::NewOrder;
 use crate::routing::Choice;
 use crate::store::{AuditEntry, Error, Holder, OrderRow, Registration, Store, TokenRow};
@@ -102,6 +104,12 @@ impl Backend {
         waiting: Waiting,
     ) -> Result<AnswerEnvelope, ExchangeError> {
         self.exchange.exchange(kitchen, request, waiting).await
+    }
+
+    /// Returns all kitchens with the figures of their last business days, as head office sees them.
+    pub async fn compare_kitchens(&self, days: u64) -> Result<ComparedPage, Error> {
+        let query = OverviewQuery { days: Some(days), ..OverviewQuery::default() };
+        self.kitchens.list_overview(&query, usize::MAX, |_| true).await
     }
 
     /// Issues a token for a client or an operator. Returns its row and its secret. The secret is omitted if the request is a retry.

@@ -53,7 +53,9 @@ impl Housekeeping {
     /// Deletes the data that is older than the configuration allows. Returns true if some of it is left for the next call.
     pub(crate) async fn prune(&self) -> Result<bool, Error> {
         self.signals.sweep();
-        let (wall, options) = (self.core.now().wall, self.core.options());
+        // Neither the machine's clock nor the kitchens' can make data look older alone.
+        let wall = self.core.now().wall.min(self.core.read_machine_clocks().wall);
+        let options = self.core.options();
         let logs_ms = options.logs_keep_hours * HOUR_MS;
         self.core.store().write(move |c| Box::pin(prune_small_tables(c, logs_ms, wall))).await?;
         // A refused import contains the guest's data.

@@ -11,6 +11,7 @@ use brigade_net::tls::Dialer;
 use brigade_web::webhook::Sender;
 
 use crate::access::Limits;
+use crate::clock_watch::ClockWatch;
 use crate::configuration::editor::Configurations;
 use crate::core::{Clock, Core};
 use crate::exchange::Exchange;
@@ -113,6 +114,7 @@ impl Backend {
             orders: orders.clone(),
             configurations: configurations.clone(),
             feed: feed.clone(),
+            clocks: ClockWatch::new(core.clone()),
             keeper_wake,
         });
         let exchange = Arc::new(Exchange {

@@ -17,6 +17,7 @@ use tokio::time::{Instant, timeout};
 
 use super::options::StartedPolicy;
 use super::store::{self, Error, Silence};
+use crate::clock_watch::ClockWatch;
 use crate::configuration::editor::Configurations;
 use crate::core::Core;
 use crate::feed::Feed;
@@ -40,6 +41,7 @@ pub(crate) struct Keeper {
     pub orders: Arc<Orders>,
     pub configurations: Arc<Configurations>,
     pub feed: Arc<Feed>,
+    pub clocks: ClockWatch,
     /// Wakes the keeper before its next scheduled round.
     pub keeper_wake: Arc<Notify>,
 }
@@ -86,6 +88,8 @@ impl Keeper {
     }
 
     async fn attend_orders(&self) -> Result<(), Error> {
+        self.core.end_expired_hold().await?;
+        self.clocks.report_wrong_clocks().await?;
         let silent = self.list_silent().await?;
         self.move_orders(&silent).await?;
         self.assign_waiting_orders().await?;
@@ -104,8 +108,8 @@ impl Keeper {
 
     /// While starts are held, a kitchen may still turn out to have made an order. The keeper then leaves all orders alone.
     async fn is_on_hold(&self) -> Result<bool, Error> {
-        let (anchor, wall) = (self.feed.find_anchor(), self.core.now().wall);
-        self.core.store().read_with(&(), |c, ()| Box::pin(store::is_on_hold(c, anchor, wall))).await
+        let anchor = self.feed.find_anchor();
+        Ok(self.core.is_on_hold(self.core.store().read_with(&(), |c, ()| Box::pin(store::read_hold(c, anchor))).await?))
     }
 
     /// Returns some of the given kitchens that have an order in one of two states. A kitchen without such orders costs no query.

@@ -6,7 +6,7 @@
 
 use crate::core::Core;
 use crate::orders::receipt;
-use crate::store::{self, Error};
+use crate::store::{self, Error, Hold};
 
 /// For this long after a loss, kitchens are believed without a receipt: one day.
 pub(crate) const RECOVERY_MS: u64 = 86_400_000;
@@ -40,6 +40,30 @@ impl Core {
     /// Returns true if an instance from before release 0.3.0 may share the database.
     pub(crate) fn may_have_older_peers(&self) -> bool {
         self.options().is_postgres() && self.now().wall < self.state.lock().upgraded_wall + UPGRADE_MS
+    }
+
+    pub(crate) fn is_on_hold(&self, hold: Hold) -> bool {
+        hold.is_anchor_lost || (hold.awaits_kitchen && !self.has_expired(hold))
+    }
+
+    /// Records the end of a hold, so that an instance that starts later does not wait again.
+    pub(crate) async fn end_expired_hold(&self) -> Result<(), Error> {
+        let hold = self.store().read_with(&(), |c, ()| Box::pin(store::read_hold(c, None))).await?;
+        if hold.span_ms == 0 || !self.has_expired(hold) {
+            return Ok(());
+        }
+        self.store().write(move |c| Box::pin(store::end_hold(c, hold.id))).await
+    }
+
+    /// Times a hold on the monotonic clock, from when this instance first saw it. A serverless instance may not live that long.
+    fn has_expired(&self, hold: Hold) -> bool {
+        let now = self.now();
+        if self.options().serverless {
+            return !(hold.id.saturating_sub(store::SKEW_MS_MAX)..hold.id + hold.span_ms).contains(&now.wall);
+        }
+        let mut seen = self.hold_seen.lock();
+        seen.take_if(|(id, _)| *id != hold.id);
+        now.ms >= seen.get_or_insert((hold.id, now.ms)).1 + hold.span_ms
     }
 
     /// Holds starts for a moment if the database has been unattended. Called when an instance begins to serve.

@@ -5,6 +5,7 @@ use jiff::civil::{Date, Time};
 use jiff::tz::{AmbiguousOffset, TimeZone};
 
 use brigade_api::{WrittenTime, resolve_local};
+use brigade_types::day_starts::DayStarts;
 
 use crate::Fault;
 
@@ -13,23 +14,38 @@ use crate::Fault;
 pub struct Calendar {
     pub zone: TimeZone,
     pub day_start: Time,
+    /// A kitchen's record of its days. It replaces `day_start`.
+    starts: Option<DayStarts>,
 }
 
 impl Default for Calendar {
     fn default() -> Self {
-        Self { zone: TimeZone::UTC, day_start: Time::midnight() }
+        Self { zone: TimeZone::UTC, day_start: Time::midnight(), starts: None }
     }
 }
 
 impl Calendar {
     /// Reads the keys of a `[site]` section.
     pub fn new(time_zone: &str, day_starts_at: &str) -> Result<Self, String> {
-        Ok(Self { zone: load_zone(time_zone)?, day_start: parse_day_start(day_starts_at)? })
+        Ok(Self { zone: load_zone(time_zone)?, day_start: parse_day_start(day_starts_at)?, starts: None })
+    }
+
+    pub fn with_starts(self, starts: Option<DayStarts>) -> Self {
+        Self { starts, ..self }
+    }
+
+    /// Returns the local time at which a business day begins.
+    pub fn find_start_time(&self, date: Date) -> Time {
+        let day = date.duration_since(Date::constant(1970, 1, 1)).as_hours().max(0).unsigned_abs() / 24;
+        let minute = self.starts.as_ref().and_then(|starts| starts.find_minute(day));
+        minute
+            .and_then(|minute| Time::new((minute / 60) as i8, (minute % 60) as i8, 0, 0).ok())
+            .unwrap_or(self.day_start)
     }
 
     /// Returns the start of a business day, in milliseconds since 1970: the first moment at which the clocks show its time or a later one.
     pub fn find_day_start(&self, date: Date) -> u64 {
-        let local = self.zone.to_ambiguous_timestamp(date.to_datetime(self.day_start));
+        let local = self.zone.to_ambiguous_timestamp(date.to_datetime(self.find_start_time(date)));
         let start = local.earlier().ok().and_then(|earlier| match local.offset() {
             AmbiguousOffset::Gap { .. } => self.zone.following(earlier).next().map(|change| change.timestamp()),
             AmbiguousOffset::Unambiguous { .. } | AmbiguousOffset::Fold { .. } => Some(earlier),

@@ -45,6 +45,7 @@ pub const DESIGN: &[File] = assets![
     "page/text.js",
     "page/ticket.js",
     "page/words.js",
+    "page/zone.js",
     "text/en.json",
     "text/de.json",
     "ticket.css",

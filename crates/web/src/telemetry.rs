@@ -78,7 +78,7 @@ const UPKEEP: Duration = Duration::from_secs(5);
 
 /// Names and descriptions of the recorded metrics. A name ending in `_total` is a counter, and one ending in `_duration_seconds` is a
 /// histogram. All other metrics are gauges.
-const RECORDED: [(&str, &str); 17] = [
+const RECORDED: [(&str, &str); 18] = [
     ("brigade_backend_exchanges_total", "Exchanges with kitchens."),
     ("brigade_backend_http_request_duration_seconds", "Duration of requests to the backend, by kind and route."),
     ("brigade_backend_http_requests_total", "Requests to the backend, by kind, route and status."),
@@ -87,6 +87,10 @@ const RECORDED: [(&str, &str); 17] = [
     ("brigade_backend_orders_moved_total", "Orders moved to another kitchen."),
     ("brigade_backend_outcomes_total", "Outcomes reported by kitchens, by result."),
     ("brigade_backend_polls_failed_total", "Failed polls of kitchens."),
+    (
+        "brigade_backend_clock_error_seconds",
+        "How far the machine's clock is ahead of the kitchens' clocks; 0 if they agree.",
+    ),
     ("brigade_backend_recoveries_total", "Times that the database was found to have lost changes."),
     ("brigade_backend_requests_shed_total", "Requests refused because of overload, by kind."),
     ("brigade_backup_interval_seconds", "Configured interval between this replica's backups."),

@@ -1,5 +1,7 @@
 //! The paged list of kitchens that head office works with.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -83,4 +85,33 @@ pub struct Figures {
     pub punctual_permille: Option<u64>,
     /// Share of the started pizzas that were discarded, in thousandths. Null if there were none, or if a release before 0.4.0 counted them.
     pub waste_permille: Option<u64>,
+}
+
+/// A page of kitchens, with the results that `figures` lacks.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct ComparedPage {
+    #[serde(flatten)]
+    pub page: OverviewPage,
+    /// The results of each kitchen on the page, by ID. Empty unless the query has `days`.
+    #[serde(default)]
+    pub results: BTreeMap<String, KitchenResults>,
+}
+
+impl ComparedPage {
+    pub fn new(page: OverviewPage, results: BTreeMap<String, KitchenResults>) -> Self {
+        Self { page, results }
+    }
+}
+
+/// A kitchen's sales in a period, and the part of that period which its figures cover.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct KitchenResults {
+    /// Value of the ready orders in minor units, by currency. Null for a kitchen before rules version 10.
+    pub sales: Option<BTreeMap<String, u64>>,
+    /// The time from which `sales` counts (RFC 3339, UTC). Null if it covers the whole period.
+    pub sales_since: Option<String>,
+    /// The time from which `figures` counts (RFC 3339, UTC). Null if it covers the whole period.
+    pub figures_since: Option<String>,
 }

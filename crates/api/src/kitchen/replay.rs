@@ -17,6 +17,9 @@ pub struct DayReplay {
     pub message: Option<Message>,
     /// The message in English.
     pub text: Option<String>,
+    /// Names the added device that would have helped most.
+    #[serde(default)]
+    pub advice: Option<super::report::ReportSentence>,
     /// Number of orders.
     pub orders: u64,
     /// The result of the real day.

@@ -5,7 +5,8 @@ use utoipa::ToSchema;
 
 use crate::Message;
 
-/// The figures of one or more business days. An order counts on the day on which it was closed.
+/// The figures of one or more business days. An order counts on the day on which it was first closed, and a wasted pizza
+/// on the day on which it was discarded.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct KitchenReport {
@@ -21,16 +22,25 @@ pub struct KitchenReport {
     pub is_complete: bool,
     /// Currency of all values. Null if no item had a price.
     pub currency: Option<String>,
+    /// Sales in further currencies, which no value includes.
+    #[serde(default)]
+    pub other_currencies: Vec<OtherSales>,
+    /// How the period went, in a few sentences.
+    #[serde(default)]
+    pub summary: Vec<ReportSentence>,
+    /// The same weekdays a week earlier, up to the same time. Null if they had no orders, or if the period is longer than a week.
+    #[serde(default)]
+    pub week_before: Option<ReportVolume>,
     pub totals: ReportTotals,
     /// Each business day.
     pub days: Vec<ReportVolume>,
-    /// The hours in which orders were closed.
+    /// The hours in which orders were closed or pizzas were wasted.
     pub hours: Vec<ReportVolume>,
     /// The dishes of the ready orders, most frequent first.
     pub dishes: Vec<DishSales>,
     /// Discarded pizzas that had been started, most frequent cause first.
     pub waste: Vec<WasteCause>,
-    /// The latest 100 wasted pizzas and failed orders, newest first.
+    /// The latest 100 wasted pizzas, failed orders and late hand-outs, newest first.
     pub mishaps: Vec<Mishap>,
     pub devices: Vec<DeviceFigures>,
     /// Changes of leader, outages and stops, oldest first. Null for a period before release 0.4.0.
@@ -41,6 +51,26 @@ pub struct KitchenReport {
     pub bottleneck: Option<BusiestDevices>,
 }
 
+/// A sentence for the kitchen's owner.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct ReportSentence {
+    /// Beside the English values `time`, `value` and `cause`, it has `time_ms`, `amount` with `currency`, and `reason`.
+    pub message: Message,
+    /// The message in English.
+    pub text: String,
+}
+
+/// The sales in one currency.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct OtherSales {
+    pub currency: String,
+    pub items: u64,
+    /// Value in the currency's minor unit.
+    pub value: u64,
+}
+
 /// The figures of the whole period.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
@@ -48,12 +78,13 @@ pub struct ReportTotals {
     /// Orders that became ready.
     pub orders: u64,
     pub cancelled_orders: u64,
+    /// Orders that failed, including ready ones that were written off.
     pub failed_orders: u64,
     /// Orders that were handed back to the main backend.
     pub returned_orders: u64,
     /// Pizzas that were packed.
     pub pizzas: u64,
-    /// Value of the ready orders at the menu prices of that time, in the currency's minor unit.
+    /// Value of the ready orders at the menu prices when they were placed, in the currency's minor unit.
     pub value: Option<u64>,
     /// Items that `value` omits, because they had no price in its currency.
     pub unpriced_items: u64,
@@ -112,7 +143,7 @@ pub struct WasteCause {
     pub pizzas: u64,
 }
 
-/// A wasted pizza, or a failed order.
+/// A wasted pizza, a failed order, or a pizza that was handed out after its holding limit.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct Mishap {
@@ -124,7 +155,7 @@ pub struct Mishap {
     pub daily_number: Option<u32>,
     /// Name of the dish. Null for a failed order.
     pub dish: Option<String>,
-    /// Reason for the discard, or `FAILED` for an order.
+    /// Reason for the discard, `FAILED` for an order, or `PAST_HOLDING_LIMIT` for a hand-out.
     pub reason: String,
     /// The device that caused it.
     pub device: Option<String>,
@@ -132,7 +163,7 @@ pub struct Mishap {
     pub words: Option<String>,
 }
 
-/// One device's work. Its times cover each day from the first order to the last.
+/// One device's work. Its times cover the opening hours, or else each day from the first order to the last.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct DeviceFigures {
@@ -180,7 +211,7 @@ pub struct Interruption {
     /// Start (RFC 3339, UTC).
     pub at: String,
     /// The time from the devices' last lease to their next. For a failover that they did not notice, it is the time without a log
-    /// entry, or null if no order was open.
+    /// entry, or null if no order was open. Closed time without open orders is left out.
     pub duration_ms: Option<u64>,
     /// Orders that were open.
     pub orders: u64,
@@ -188,7 +219,8 @@ pub struct Interruption {
     pub late_orders: u64,
     /// Their total lateness.
     pub late_ms: u64,
-    /// Pizzas that were wasted during it or within a minute after it. For a failover, only those that no device caused.
+    /// Pizzas that were wasted during it or within a minute after it. Each counts for only one interruption.
+    /// For a failover, only those that no device caused.
     pub wasted_pizzas: u64,
 }
 

@@ -6,7 +6,6 @@ use axum::http::header;
 use axum::response::IntoResponse;
 use tokio::sync::Semaphore;
 
-use brigade_net::clock::wall_ms;
 use brigade_protocol as protocol;
 use brigade_protocol::exchange::Step;
 use brigade_protocol::ids::OptionId;
@@ -86,7 +85,8 @@ fn subject(row: &OrderRow) -> Subject<'_> {
 fn view(backend: &Backend, row: &OrderRow) -> GuestTicket {
     let forecast = backend.routing.forecast(row);
     // Hide the requested time once it has passed, because it would mislead the guest.
-    let requested = row.body.ready_wall().filter(|wall| row.standing.state.is_open() && *wall > wall_ms());
+    let requested =
+        row.body.ready_wall().filter(|wall| row.standing.state.is_open() && *wall > backend.core.now().wall);
     let directory = backend.kitchens.directory();
     let kitchen =
         row.standing.kitchen.as_ref().and_then(|id| directory.find(id, backend.options(), backend.core.now()));

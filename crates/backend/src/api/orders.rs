@@ -14,13 +14,12 @@ use crate::orders::new_order::NewOrder;
 use crate::orders::order::{Verdict, Why};
 use crate::store::{AuditEntry, OrderRow};
 use brigade_api::backend::order::{DecisionBody, DecisionWord, QuoteView};
-use brigade_net::clock::wall_ms;
 use brigade_protocol as protocol;
 
 use super::extract::{Client, Id, Json, MaybeJson, Operator, Query, key_of};
 use super::follow;
 use super::groups::check_kitchen;
-use super::priced::{PricedOrder, PricedQuote, compute_total};
+use super::priced::{PricedOrder, PricedQuote};
 use super::problems::{Kind, Problem};
 use super::requester::Word;
 use super::views::{OrderView, RevisionView};
@@ -276,7 +275,7 @@ pub async fn quote(
     }
     check_kitchen(&client, body.kitchen.as_ref())?;
     let choice = backend.quote(&body).await?;
-    let (mut numbers, wall) = (choice.why.numbers, wall_ms());
+    let (mut numbers, wall) = (choice.why.numbers, backend.core.now().wall);
     // An order for later is not made before its time.
     let due_in_ms = body.ready_wall().map_or(0, |ready_wall| ready_wall.saturating_sub(wall));
     (numbers.ready_p50_ms, numbers.ready_ms) = (numbers.ready_p50_ms.max(due_in_ms), numbers.ready_ms.max(due_in_ms));
@@ -292,7 +291,7 @@ pub async fn quote(
         in_time: numbers.late_ms == 0,
         able: choice.why.able,
     };
-    Ok(JsonBody(PricedQuote { quote, total: compute_total(&backend, &choice.kitchen, &body.items) }))
+    Ok(JsonBody(PricedQuote { quote, total: backend.routing.price_quote(&choice.kitchen, &body.items) }))
 }
 
 /// Looks up an order. If the order belongs to another client, fails with the same 404 as if it did not exist.

@@ -6,8 +6,8 @@ use axum::Json as JsonBody;
 use axum::extract::State;
 
 use brigade_api::backend::operation::StatisticsView;
-use brigade_api::backend::overview::OverviewPage;
-use brigade_protocol::statistics::{DAY_START_MINUTE, EARLIER_DISCARDS};
+use brigade_api::backend::overview::ComparedPage;
+use brigade_protocol::statistics::is_fact;
 use brigade_web::page_limit;
 
 use super::extract::{Operator, Query};
@@ -15,25 +15,25 @@ use super::problems::{Kind, Problem};
 use crate::Backend;
 use crate::kitchens::overview::{DAYS_MAX, OverviewQuery, Sort};
 
-/// `GET /v1/overview`: lists kitchens in pages, with those that have a problem first. Also compares their output, punctuality and waste.
+/// `GET /v1/overview`: lists kitchens in pages, with those that have a problem first. Also compares their output, sales, punctuality and waste.
 #[utoipa::path(
     get,
     path = "/v1/overview",
     operation_id = "show_overview",
     tag = "kitchens",
     params(OverviewQuery),
-    responses((status = 200, body = OverviewPage)),
+    responses((status = 200, body = ComparedPage)),
 )]
 pub async fn show(
     State(backend): State<Backend>,
     Operator(operator): Operator,
     Query(mut query): Query<OverviewQuery>,
-) -> Result<JsonBody<OverviewPage>, Problem> {
+) -> Result<JsonBody<ComparedPage>, Problem> {
     let limit = page_limit(query.limit, 24, 200)?;
     if query.days.is_some_and(|days| !(1..=DAYS_MAX).contains(&days)) {
         return Err(Problem::new(Kind::BadQuery, format!("days must be between 1 and {DAYS_MAX}")));
     }
-    if matches!(query.sort, Some(Sort::Output | Sort::Punctuality | Sort::Waste)) {
+    if matches!(query.sort, Some(Sort::Output | Sort::Punctuality | Sort::Waste | Sort::Sales)) {
         query.days.get_or_insert(7);
     }
     Ok(JsonBody(backend.kitchens.list_overview(&query, limit, |kitchen| operator.covers(kitchen)).await?))
@@ -56,9 +56,7 @@ pub async fn statistics(
     let mut sum: BTreeMap<String, u64> = BTreeMap::new();
     for row in backend.kitchens.directory().rows() {
         let counts = row.report.as_ref().map(|report| report.statistics.clone()).unwrap_or_default();
-        for (name, count) in
-            counts.iter().filter(|(name, _)| ![DAY_START_MINUTE, EARLIER_DISCARDS].contains(&name.as_str()))
-        {
+        for (name, count) in counts.iter().filter(|(name, _)| !is_fact(name)) {
             let total = sum.entry(name.clone()).or_default();
             *total = total.saturating_add(*count);
         }

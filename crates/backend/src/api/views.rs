@@ -15,7 +15,6 @@ use crate::store::{Escalation, HistoryRow, IMPORTS, Mode, OrderRow, StoredLine};
 use brigade_api::allergy::AllergyView;
 use brigade_api::backend::order::Failure;
 use brigade_api::hours::HoursView;
-use brigade_net::clock::wall_ms;
 use brigade_protocol::exchange::Report;
 use brigade_protocol::{Id, Item};
 use brigade_web::rfc3339;
@@ -31,7 +30,7 @@ brigade_api::define_backend_order_views! {
 
 impl OrderView {
     pub fn of(row: &OrderRow, backend: &Backend) -> Self {
-        let (promised, wall, forecast) = (row.due_wall(), wall_ms(), backend.routing.forecast(row));
+        let (promised, wall, forecast) = (row.due_wall(), backend.core.now().wall, backend.routing.forecast(row));
         Self {
             id: row.id.to_string(),
             status: row.standing.state,

@@ -165,6 +165,9 @@ async fn absorb(
     intake.tally_day(connection, counted).await?;
     intake.note_configuration(connection).await?;
     let report = intake.take_report();
+    if let Some(days) = intake.request.days.as_ref().filter(|_| intake.weight == Weight::Catalogue) {
+        store::put_kitchen_days(connection, &intake.kitchen, days).await?;
+    }
     if intake.ledger != before || report != ReportRow::Unchanged {
         store::save_ledger(connection, &intake.kitchen, &intake.ledger, &report).await?;
     }

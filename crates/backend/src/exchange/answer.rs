@@ -113,7 +113,10 @@ fn assignment(row: &OrderRow, receipt: String, wall: u64) -> Assignment {
         items: row.body.items.clone(),
         note: row.body.note.clone(),
         priority: row.body.priority,
-        promise_ms: row.due_wall().saturating_sub(wall),
+        promise_ms: row
+            .due_wall()
+            .saturating_sub(wall)
+            .min(row.body.ready_wall().map_or(row.body.promise_ms, |_| u64::MAX)),
         ticket: row.body.ticket(),
         ready_wall: row.body.ready_wall(),
         late_ms: wall.checked_sub(row.due_wall()).filter(|ms| *ms > 0),

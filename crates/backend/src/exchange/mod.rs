@@ -93,6 +93,10 @@ impl Exchange {
     ) -> Result<AnswerEnvelope, ExchangeError> {
         checking::check(request).map_err(ExchangeError::Invalid)?;
         let (mut signal, wait_ms) = (self.signals.subscribe_to_kitchen(kitchen), self.limit_wait_ms(request, waiting));
+        if let Some(wall) = request.wall {
+            let has_sole_kitchen = self.kitchens.directory().count() == 1;
+            self.core.note_kitchen_clock(kitchen, wall, has_sole_kitchen);
+        }
         self.kitchens.directory().note_contact(kitchen, self.core.now());
         self.announce(kitchen, false);
         // The futures that use the database are boxed, so that a waiting long poll does not carry their size.

@@ -41,8 +41,8 @@ pub(super) async fn apply_all(connection: &mut Connection, intake: &mut Intake) 
             return Ok(());
         }
         if matches!(outcome.news, News::Order { status: Progress::Starting, .. }) && !may_start {
-            intake.is_held_back =
-                store::is_on_hold(connection, intake.exchange.feed.find_anchor(), intake.wall).await?;
+            let hold = store::read_hold(connection, intake.exchange.feed.find_anchor()).await?;
+            intake.is_held_back = intake.exchange.core.is_on_hold(hold);
             if intake.is_held_back {
                 return Ok(());
             }

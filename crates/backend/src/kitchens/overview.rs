@@ -6,7 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 
-use brigade_api::backend::overview::{Figures, KitchenCounts, KitchenSummary, OverviewPage};
+use brigade_api::backend::overview::{
+    ComparedPage, Figures, KitchenCounts, KitchenResults, KitchenSummary, OverviewPage,
+};
 use brigade_api::fields::Extensible::Known;
 use brigade_api::kitchen::headline::Level;
 use brigade_protocol::Id;
@@ -15,7 +17,7 @@ use brigade_web::rfc3339;
 
 use super::Kitchens;
 use super::directory::Listing;
-use super::figures::Baseline;
+use super::figures::{Baseline, find_today};
 use crate::orders::routing::KitchenState;
 use crate::store::Error;
 
@@ -38,7 +40,7 @@ pub struct OverviewQuery {
     /// Order of the kitchens. Default: `problems`.
     #[param(inline)]
     pub sort: Option<Sort>,
-    /// Add each kitchen's figures for today and the days before it (UTC), 1 to 31 days in all.
+    /// Add each kitchen's figures for its present business day and those before it, 1 to 31 days in all.
     #[param(minimum = 1, maximum = 31)]
     pub days: Option<u64>,
     /// Number of kitchens to skip.
@@ -48,7 +50,7 @@ pub struct OverviewQuery {
     pub limit: Option<usize>,
 }
 
-/// `problems`, `punctuality` and `waste` put the worst kitchens first, and `output` the busiest. For the last three, `days` defaults to 7.
+/// `problems`, `punctuality` and `waste` put the worst kitchens first, and `output` and `sales` the busiest. For the last four, `days` defaults to 7.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Sort {
@@ -58,6 +60,7 @@ pub enum Sort {
     Output,
     Punctuality,
     Waste,
+    Sales,
 }
 
 /// A kitchen with the values that it is sorted by.
@@ -67,6 +70,7 @@ struct Ranked<'a> {
     level: Level,
     open_escalations: u64,
     figures: Option<Figures>,
+    results: Option<KitchenResults>,
 }
 
 impl Kitchens {
@@ -76,10 +80,14 @@ impl Kitchens {
         query: &OverviewQuery,
         limit: usize,
         is_visible: impl Fn(&Id) -> bool,
-    ) -> Result<OverviewPage, Error> {
+    ) -> Result<ComparedPage, Error> {
         let (now, escalations) = (self.core.now(), self.core.store().open_escalations().await?);
         let baseline = match query.days {
-            Some(days) => Some(Baseline::read(self.core.store(), days, now.wall).await?),
+            Some(days) => {
+                let todays =
+                    self.directory().rows().filter_map(|row| find_today(row.report.as_ref()?, now.wall)).collect();
+                Some(Baseline::read(self.core.store(), days, now.wall, todays).await?)
+            }
             None => None,
         };
         let directory = self.directory();
@@ -97,8 +105,9 @@ impl Kitchens {
             (ranked.rank(query.sort.unwrap_or_default()), ranked.kitchen.name().to_lowercase())
         });
         let page = all.iter().skip(query.offset).take(limit);
+        let results = page.clone().filter_map(|it| Some((it.kitchen.id().to_string(), it.results.clone()?))).collect();
         let items = page.map(|ranked| ranked.summarize(directory.version_for(ranked.kitchen.id()))).collect();
-        Ok(OverviewPage { items, total: all.len(), counts, groups, since })
+        Ok(ComparedPage::new(OverviewPage { items, total: all.len(), counts, groups, since }, results))
     }
 }
 
@@ -110,8 +119,9 @@ impl<'a> Ranked<'a> {
             Level::Ok if open_escalations > 0 || !kitchen.row.configuration_refused.is_empty() => Level::Warning,
             level => level,
         };
-        let figures = baseline.map(|baseline| baseline.compute_figures(kitchen.id(), kitchen.report));
-        Self { figures, kitchen, status, level, open_escalations }
+        let (figures, results) =
+            baseline.map(|baseline| baseline.compute_figures(kitchen.id(), kitchen.report)).unzip();
+        Self { figures, results, kitchen, status, level, open_escalations }
     }
 
     fn matches(&self, query: &OverviewQuery, search: &str) -> bool {
@@ -129,6 +139,7 @@ impl<'a> Ranked<'a> {
             Sort::Output => self.figures.map(|figures| figures.pizzas_packed),
             Sort::Punctuality => self.figures.and_then(|figures| figures.punctual_permille).map(|share| 1_000 - share),
             Sort::Waste => self.figures.and_then(|figures| figures.waste_permille),
+            Sort::Sales => self.results.as_ref().and_then(|results| results.sales.as_ref()?.values().max().copied()),
         })
     }
 

@@ -45,19 +45,25 @@ pub(crate) async fn adopt(
     }
     let claimed = describe_standing(kitchen, recalled);
     let claims_start = is_believed && is_cooked(&claimed);
-    let is_changed = match store::lock_order(connection, &recalled.order).await? {
+    let stored = store::lock_order(connection, &recalled.order).await?;
+    let is_resent = match &stored {
+        Some(row) => is_resent(connection, row, origin.as_ref()).await?,
+        None => false,
+    };
+    let first_placed_wall = origin.as_ref().filter(|_| is_resent).map(|origin| origin.placed_wall);
+    let is_changed = match stored {
         None => insert(connection, kitchen, recalled, origin, claimed, wall).await.map(|()| true)?,
         Some(row) if origin.as_ref().is_some_and(|origin| !row.client.is_empty() && origin.owner != row.client) => {
             false
         }
         Some(row) if is_known && is_current(&row.standing, kitchen, recalled) => {
             let next = Some(claimed).filter(|claimed| is_ahead(claimed, &row.standing));
-            update(connection, kitchen, recalled, origin, row, next, wall).await?
+            update(connection, kitchen, recalled, first_placed_wall, row, next, wall).await?
         }
         // The backend has withdrawn this assignment. That stands, unless the database had forgotten that the kitchen was cooking.
         Some(_) if is_known && (!claims_start || store::knows_start(connection, kitchen, &held).await?) => false,
-        Some(row) if outranks(&claimed, origin.as_ref(), &row) => {
-            update(connection, kitchen, recalled, origin, row, Some(claimed), wall).await?
+        Some(row) if outranks(&claimed, origin.as_ref(), &row, is_resent) => {
+            update(connection, kitchen, recalled, first_placed_wall, row, Some(claimed), wall).await?
         }
         Some(row) => report_duplicate(connection, &claimed, &row, wall).await.map(|()| false)?,
     };
@@ -103,19 +109,22 @@ fn is_cooked(standing: &Standing) -> bool {
 }
 
 /// Returns true if the row is from a shop that has sent a lost order again.
-fn is_resent(row: &OrderRow, origin: Option<&Origin>) -> bool {
-    origin.is_some_and(|origin| origin.placed_wall < row.placed_wall)
+async fn is_resent(connection: &mut Connection, row: &OrderRow, origin: Option<&Origin>) -> Result<bool, Error> {
+    let Some(origin) = origin.filter(|origin| origin.placed_wall != row.placed_wall) else { return Ok(false) };
+    // The times decide only if the order was placed before the loss was noticed.
+    Ok(store::is_last_recovery(connection, row.amendment.placed_after_recovery).await?
+        || origin.placed_wall < row.placed_wall)
 }
 
 /// Returns true if a forgotten assignment replaces the stored one.
-fn outranks(claimed: &Standing, origin: Option<&Origin>, row: &OrderRow) -> bool {
+fn outranks(claimed: &Standing, origin: Option<&Origin>, row: &OrderRow, is_resent: bool) -> bool {
     let stored = &row.standing;
     let is_later =
         claimed.assignment > stored.assignment && origin.is_none_or(|origin| origin.placed_wall == row.placed_wall);
     match (has_begun(claimed), has_begun(stored)) {
         (true, false) => true,
         // The first order may have been edited or cancelled, which the one that was sent again does not show.
-        (false, false) => (is_later || is_resent(row, origin)) && !stored.cancel_requested,
+        (false, false) => (is_later || is_resent) && !stored.cancel_requested,
         // A kitchen can still return an order that it has only announced.
         (_, true) => is_later && origin.is_some() && stored.state == State::Starting,
     }
@@ -168,13 +177,13 @@ async fn update(
     connection: &mut Connection,
     kitchen: &Id,
     recalled: &RecalledOrder,
-    origin: Option<Origin>,
+    first_placed_wall: Option<u64>,
     mut row: OrderRow,
     next: Option<Standing>,
     wall: u64,
 ) -> Result<bool, Error> {
-    if let Some(origin) = origin.as_ref().filter(|origin| is_resent(&row, Some(origin))) {
-        row.placed_wall = origin.placed_wall;
+    if let Some(placed_wall) = first_placed_wall {
+        row.placed_wall = placed_wall;
         store::save_placed_wall(connection, &row).await?;
     }
     let stored = &row.standing;
@@ -184,7 +193,8 @@ async fn update(
         row.has_pending_change() || (stored.state == State::Ready && recalled.answered > row.amendment.number);
     let is_final = is_current && !stored.state.is_open() && !has_late_edit;
     let is_confirmed = is_current && stored.state > State::Assigned;
-    let is_edited = !is_final && merge_content(&mut row, recalled, is_confirmed);
+    let is_edit_newer = store::is_last_recovery(connection, row.amendment.edited_in_recovery).await?;
+    let is_edited = !is_final && merge_content(&mut row, recalled, is_confirmed, is_edit_newer);
     if is_edited {
         store::amend_order(connection, &mut row, format!("changes recovered from {kitchen}"), wall).await?;
     }

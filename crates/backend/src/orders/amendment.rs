@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use brigade_protocol::allergens::Allergy;
-use brigade_protocol::dish::Allergens;
+use brigade_protocol::dish::{Allergens, Price};
 use brigade_protocol::exchange::ItemChange;
 use brigade_protocol::{Id, Item};
 use brigade_types::booking::Booking;
@@ -137,7 +137,8 @@ impl Orders {
         let (wall, id) = (self.core.now().wall, row.id.clone());
         // An instance of release 0.3.0 takes the number for a count, and would refuse further edits.
         let number_min = if self.core.is_upgrading() { 0 } else { wall };
-        let request = Request { edit, late, claim, entry, number_min, is_forced };
+        let prices = self.routing.list_prices(row.standing.kitchen.as_ref(), edit.items.as_deref().unwrap_or_default());
+        let request = Request { edit, late, claim, entry, number_min, is_forced, prices };
         let written = self.core.store().write(move |c| Box::pin(request_in(c, id, request, wall))).await;
         let row = written.map_err(PlaceError::from)??;
         self.signal_change(&row.id, [row.standing.kitchen.as_ref(), None]);
@@ -168,7 +169,7 @@ impl Orders {
         if !is_new || edit.previous_items.is_some() || find_obstacle(row, edit, late, true).is_err() {
             return Ok(false);
         }
-        self.core.store().awaits_kitchen(row.standing.kitchen.as_ref(), self.core.now().wall).await
+        self.core.store().awaits_kitchen(row.standing.kitchen.as_ref()).await
     }
 
     /// Checks what an edit adds against the latest report of the order's kitchen, which then performs its own check. Returns the stock and
@@ -277,12 +278,13 @@ struct Request {
     entry: AuditEntry,
     number_min: u64,
     is_forced: bool,
+    prices: Vec<(Item, Price)>,
 }
 
 async fn request_in(
     connection: &mut Connection,
     id: Id,
-    Request { edit, late, claim, entry, number_min, is_forced }: Request,
+    Request { edit, late, claim, entry, number_min, is_forced, prices }: Request,
     wall: u64,
 ) -> Result<Result<OrderRow, ChangeError>, Error> {
     if let Some(claim) = claim
@@ -316,6 +318,8 @@ async fn request_in(
         forces_details || row.amendment.requested_details.is_some() || details != row.body.to_details(0);
     row.amendment.requested_details = edits_details.then_some(details);
     (row.amendment.requested, row.amendment.refusal) = (Some(items), None);
+    row.amendment.keep_prices(&row.body.items, prices);
+    row.amendment.edited_in_recovery = store::find_open_recovery(connection).await?;
     let what = if edits_details || parts.contains(&Part::Allergy) { "edit" } else { "change of items" };
     store::amend_order(connection, &mut row, format!("{what} requested by {}", entry.actor), wall).await?;
     store::add_audit(connection, &super::allergy::mention_decision(entry, &late.allergy)).await?;

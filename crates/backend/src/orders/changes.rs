@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use brigade_protocol::Item;
 use brigade_protocol::allergens::Acceptance;
-use brigade_protocol::dish::Allergens;
+use brigade_protocol::dish::{Allergens, Price};
 use brigade_types::ticket::OrderDetails;
 
 pub(super) const STALE: &str = "its items differ from previous_items, so read the order again";
@@ -57,6 +57,20 @@ pub struct Amendment {
     /// The client's last note, if the kitchen's staff have changed it since.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client_note: Option<String>,
+    /// The ID of the recovery during which the pending request was made, or 0. Such a request is newer than any edit that was lost,
+    /// whatever its number.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub edited_in_recovery: u64,
+    /// The ID of the last recovery before the order was placed, or 0.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub placed_after_recovery: u64,
+    /// The price of each different item when it was ordered. The items have no notes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub prices: Vec<(Item, Price)>,
+}
+
+fn is_zero(number: &u64) -> bool {
+    *number == 0
 }
 
 /// A part of an order that an edit can name.
@@ -93,5 +107,12 @@ impl Amendment {
     pub(super) fn settle(&mut self) {
         (self.requested, self.requested_details, self.previous, self.edited) = Default::default();
         self.is_note_separate = false;
+        self.edited_in_recovery = 0;
+    }
+
+    /// Puts the pending request after the one that the kitchen has last answered.
+    pub(super) fn overtake(&mut self, answered: u64) {
+        self.number = self.number.max(answered.saturating_add(1));
+        self.edited_in_recovery = 0;
     }
 }

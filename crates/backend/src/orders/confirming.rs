@@ -7,6 +7,7 @@ use brigade_web::Timestamp;
 
 use super::Orders;
 use super::changes::{NO_ALLERGIES, Part, STALE, SUPERSEDED, TOO_OLD};
+use super::merging::rebase_pending_request;
 use super::new_order::{PROMISE_MS, PROMISE_MS_MAX};
 use super::order::State;
 use crate::input::make_printable;
@@ -105,10 +106,21 @@ pub(crate) async fn record_items(
     let before = std::mem::replace(&mut row.body.items, report.items.clone());
     row.amendment.placed.get_or_insert(before);
     if report.answered >= row.amendment.number && row.amendment.requested.is_some() {
-        record_answer(&mut row, report, refusal);
+        let is_newer = store::is_last_recovery(connection, row.amendment.edited_in_recovery).await?;
+        match is_newer && may_answer_lost_edit(&row, report) {
+            true => rebase_pending_request(&mut row, report.answered),
+            false => record_answer(&mut row, report, refusal),
+        }
     }
     store::amend_order(connection, &mut row, what, wall).await?;
     Ok(true)
+}
+
+/// Returns true if the answer may be to an edit that the database has lost. Its number can equal that of the pending request.
+fn may_answer_lost_edit(row: &OrderRow, report: &ItemReport) -> bool {
+    let (items, details) = row.find_target();
+    let is_met = are_same_items(&items, &row.body.items) && details == row.body.to_details(0);
+    !is_met && (report.answered > row.amendment.number || report.refusal.is_none())
 }
 
 fn record_answer(row: &mut OrderRow, report: &ItemReport, refusal: Option<String>) {

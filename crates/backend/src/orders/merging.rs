@@ -14,8 +14,13 @@ use super::confirming::apply_details;
 use crate::store::OrderRow;
 
 /// Returns true if the row has changed. `is_confirmed` says that the kitchen had accepted the stored assignment, and with it every edit
-/// that was made while the order was waiting.
-pub(super) fn merge_content(row: &mut OrderRow, recalled: &RecalledOrder, is_confirmed: bool) -> bool {
+/// that was made while the order was waiting. `is_edit_newer` says that the stored edit was made after the loss.
+pub(super) fn merge_content(
+    row: &mut OrderRow,
+    recalled: &RecalledOrder,
+    is_confirmed: bool,
+    is_edit_newer: bool,
+) -> bool {
     // A kitchen with old rules keeps no receipt, and may not keep the details either.
     if recalled.receipt.is_empty() && recalled.answered == 0 {
         return false;
@@ -28,6 +33,9 @@ pub(super) fn merge_content(row: &mut OrderRow, recalled: &RecalledOrder, is_con
     copy_content(row, recalled);
     let amendment = &mut row.amendment;
     let is_unmet = has_request && !(are_same_items(&items, &recalled.items) && details == actual);
+    if is_unmet && is_edit_newer {
+        amendment.overtake(recalled.answered);
+    }
     if is_unmet && amendment.number > recalled.answered {
         if !edited.contains(&Part::Items) {
             amendment.previous = vec![items.clone()];
@@ -39,6 +47,19 @@ pub(super) fn merge_content(row: &mut OrderRow, recalled: &RecalledOrder, is_con
     }
     amendment.number = amendment.number.max(recalled.answered);
     (&row.body, &row.amendment) != (&before.0, &before.1)
+}
+
+/// Repeats the pending request after a lost one that the kitchen has answered. The row must have the kitchen's content.
+pub(super) fn rebase_pending_request(row: &mut OrderRow, answered: u64) {
+    let edited = row.amendment.list_edited();
+    let actual = row.body.to_details(0);
+    let (items, details) = rebase_request(row, &edited, (&row.body.items, &actual));
+    if !edited.contains(&Part::Items) {
+        row.amendment.previous = vec![items.clone()];
+    }
+    row.amendment.requested = Some(items);
+    row.amendment.requested_details = (details != actual).then_some(details);
+    row.amendment.overtake(answered);
 }
 
 /// Returns the content that the edited parts have in the stored request, and that the other parts have in the kitchen.

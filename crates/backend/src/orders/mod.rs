@@ -24,6 +24,7 @@ pub(crate) mod receipt;
 pub(crate) mod refusals;
 pub(crate) mod returns;
 pub mod routing;
+mod sales;
 mod serving;
 
 use std::sync::Arc;

@@ -83,6 +83,8 @@ impl Orders {
         let mut allergy = row.to_allergy();
         allergy.accept(pick.conflicts.iter().cloned(), &entry.actor, &entry.reason, wall);
         row.amendment.accepted = allergy.accepted;
+        row.amendment.placed_after_recovery = self.core.state.lock().recovered_wall;
+        row.amendment.keep_prices(&[], self.routing.list_prices(Some(kitchen), &row.body.items));
         let why = pick.choice.why.clone();
         let created = self.core.store().write(move |c| Box::pin(insert_in(c, row, why, claim, entry, wall))).await?;
         if created.is_none() {

@@ -41,6 +41,8 @@ impl Orders {
                 self.change(&row.id, None, Input::Assign(pick.choice.kitchen), note).await.map(drop)
             }
             Err(PlaceError::Store(error)) => Err(error),
+            // By a wrong clock, an open kitchen seems closed.
+            Err(PlaceError::Closed { .. }) if self.core.is_time_disputed() => Ok(()),
             Err(error) => match judge_refusal(&error, &row).filter(|_| waited_ms >= SETTLE_MS) {
                 Some((failure, why)) => self.give_up(&row, None, failure, &why).await,
                 None => Ok(()),
@@ -84,7 +86,8 @@ impl Orders {
     }
 
     fn is_past_hope(&self, row: &OrderRow) -> bool {
-        self.core.now().wall > row.due_wall().saturating_add(self.core.options().give_up_ms)
+        !self.core.is_time_disputed()
+            && self.core.now().wall > row.due_wall().saturating_add(self.core.options().give_up_ms)
     }
 
     /// Returns true if the kitchen is only closed for now, and will be open when the order is due. It may be switched off until then.

@@ -52,8 +52,8 @@ pub(crate) async fn open_ledger(
     wall: u64,
 ) -> Result<Option<Ledger>, Error> {
     // Never shorten the recorded lease, because the response that granted a longer one may still be on its way to the kitchen.
-    let sql = "UPDATE kitchens SET beat = beat + 1, lease_ms = CASE WHEN lease_ms < $1 THEN $1 ELSE lease_ms END, contact_wall = $2 \
-               WHERE id = $3 AND retired = 0 RETURNING beat, lease_ms, stamp, series, cursor, logs_cursor, configuration, \
+    let sql = "UPDATE kitchens SET beat = beat + 1, lease_ms = CASE WHEN lease_ms < $1 THEN $1 ELSE lease_ms END, contact_wall = $2, \
+               seen_hold = (SELECT hold_wall FROM backend_state) WHERE id = $3 AND retired = 0 RETURNING beat, lease_ms, stamp, series, cursor, logs_cursor, configuration, \
                configuration_refused, tallied_day, recall_after, recall_before";
     let query = sqlx::query(sql).bind(int(lease_ms)).bind(int(wall)).bind(kitchen.as_str());
     query.fetch_all(connection).await?.first().map(ledger_of).transpose()

@@ -19,6 +19,7 @@ mod escalations;
 mod file;
 mod history;
 mod import_groups;
+mod kitchen_days;
 mod kitchen_menus;
 mod kitchens;
 mod late_edits;
@@ -86,6 +87,7 @@ pub(crate) use configurations::{
 pub(crate) use escalations::{EscalationFilter, IMPORTS, add_own_escalation};
 pub(crate) use history::{knows_assignment, knows_start};
 pub(crate) use import_groups::{GroupRow, put_import_group, remove_import_group};
+pub(crate) use kitchen_days::{is_code, put_kitchen_days};
 pub(crate) use kitchen_menus::{MenuStamp, put_kitchen_menu};
 pub(crate) use kitchens::{kitchen_in, lock_kitchen, rename_kitchen};
 pub(crate) use late_edits::{list_active_orders, list_edited_ready_orders};
@@ -96,7 +98,8 @@ pub(crate) use orders::{
 };
 pub(crate) use profiles::{profiles_in, put_area, put_groups};
 pub(crate) use recovery::{
-    BackendState, begin_recovery, create_receipt_key, hold_starts, is_on_hold, raise_version_floor, state_in,
+    BackendState, Hold, SKEW_MS_MAX, begin_recovery, create_receipt_key, end_hold, find_open_recovery, hold_starts,
+    is_last_recovery, raise_version_floor, read_hold, state_in,
 };
 pub(crate) use refused_imports::{RefusedImport, delete_old_imports, keep_refused_import, remove_refused_import};
 pub(crate) use renewal::Renewal;

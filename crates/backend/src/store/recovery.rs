@@ -9,8 +9,10 @@ use super::{AuditEntry, Error, Store, add_audit, add_own_escalation, flag, int, 
 
 /// Longest time for which starts are held after a loss, in milliseconds.
 const HOLD_MS: u64 = 20_000;
-/// A time that is further in the future was written with a wrong clock. A hold from then is over, or it would last for years.
-const SKEW_MS_MAX: u64 = 600_000;
+/// A time that is further in the future was written with a wrong clock.
+pub(crate) const SKEW_MS_MAX: u64 = 600_000;
+/// Selects the kitchens that have yet to report their orders since the last hold began. `s` is `backend_state`.
+const AWAITED: &str = "SELECT 1 FROM kitchens k WHERE retired = 0 AND contact_wall > 0 AND (seen_hold <> s.hold_wall OR recall_before > 0)";
 /// Configuration versions that a recovery skips, because kitchens may have received them already. A kitchen accepts a step of 10,000.
 const VERSIONS_SKIPPED: u64 = 1_000;
 
@@ -21,7 +23,7 @@ pub(crate) struct BackendState {
     pub upgraded_wall: u64,
     /// Time of the last exchange before schema 9, or 0.
     pub last_upgraded_wall: u64,
-    /// Time of the last recovery, or 0.
+    /// Time of the last recovery, or 0. It is also that recovery's ID.
     pub recovered_wall: u64,
 }
 
@@ -38,13 +40,23 @@ impl Store {
     }
 
     /// Returns true if the kitchen has yet to report its orders after a possible loss. With None, returns true if any kitchen has yet to.
-    pub(crate) async fn awaits_kitchen(&self, kitchen: Option<&Id>, wall: u64) -> Result<bool, Error> {
-        let sql = "SELECT k.id FROM kitchens k, backend_state s WHERE k.retired = 0 AND k.contact_wall > 0 AND s.hold_wall <= $1 \
-                   AND (k.contact_wall < s.hold_wall OR k.recall_before > 0)";
-        let sql = format!("{sql} AND {} LIMIT 1", if kitchen.is_some() { "k.id = $2" } else { "$2 = ''" });
-        let query = sqlx::query(AssertSqlSafe(sql)).bind(int(wall + SKEW_MS_MAX)).bind(kitchen.map_or("", Id::as_str));
+    pub(crate) async fn awaits_kitchen(&self, kitchen: Option<&Id>) -> Result<bool, Error> {
+        let sql = format!("SELECT hold_wall FROM backend_state s WHERE EXISTS ({AWAITED} AND (k.id = $1 OR $1 = ''))");
+        let query = sqlx::query(AssertSqlSafe(sql)).bind(kitchen.map_or("", Id::as_str));
         Ok(query.fetch_optional(&self.read).await?.is_some())
     }
+}
+
+/// Returns the ID of the last recovery if a kitchen has yet to report its orders, or else 0.
+pub(crate) async fn find_open_recovery(connection: &mut AnyConnection) -> Result<u64, Error> {
+    let sql = format!("SELECT recovered_wall FROM backend_state s WHERE recovered_wall > 0 AND EXISTS ({AWAITED})");
+    let row = sqlx::query(AssertSqlSafe(sql)).fetch_optional(connection).await?;
+    row.map_or(Ok(0), |row| number(&row, "recovered_wall"))
+}
+
+/// Returns true if this is the ID of the last recovery. A row with that ID is newer than anything that the database has lost.
+pub(crate) async fn is_last_recovery(connection: &mut AnyConnection, recovery: u64) -> Result<bool, Error> {
+    Ok(recovery > 0 && state_in(connection).await?.recovered_wall == recovery)
 }
 
 /// Stores the key unless there is one already. Returns the state.
@@ -63,8 +75,10 @@ pub(crate) async fn begin_recovery(
     wall: u64,
 ) -> Result<(), Error> {
     let sql = "UPDATE backend_state SET recovered_wall = $1 WHERE recovered_wall < $2 OR recovered_wall > $3";
+    // If the clock has gone back, an earlier recovery seems to lie ahead.
+    let skew_ms = wall.saturating_sub(unless_since_wall.unwrap_or(wall)).min(SKEW_MS_MAX);
     let query =
-        sqlx::query(sql).bind(int(wall)).bind(unless_since_wall.map_or(i64::MAX, int)).bind(int(wall + SKEW_MS_MAX));
+        sqlx::query(sql).bind(int(wall)).bind(unless_since_wall.map_or(i64::MAX, int)).bind(int(wall + skew_ms));
     if query.execute(&mut *connection).await?.rows_affected() == 0 {
         return Ok(());
     }
@@ -100,33 +114,44 @@ async fn skip_delivery_numbers(connection: &mut AnyConnection, wall: u64) -> Res
     Ok(())
 }
 
-/// Lets no order start until every kitchen has made contact, but for at most `span_ms`.
+/// Lets no order start until every kitchen has made contact, but for at most `span_ms`. A hold that has not ended keeps a longer span.
 pub(crate) async fn hold_starts(connection: &mut AnyConnection, span_ms: u64, wall: u64) -> Result<(), Error> {
-    let sql = "UPDATE backend_state SET hold_wall = $1, \
-               hold_end_wall = CASE WHEN hold_end_wall < $2 OR hold_wall > $3 THEN $2 ELSE hold_end_wall END";
-    sqlx::query(sql)
-        .bind(int(wall))
-        .bind(int(wall + span_ms))
-        .bind(int(wall + SKEW_MS_MAX))
-        .execute(&mut *connection)
-        .await?;
+    let sql = "UPDATE backend_state SET hold_wall = CASE WHEN hold_wall = $1 THEN $1 - 1 ELSE $1 END, \
+               hold_end_wall = $1 + CASE WHEN hold_end_wall - hold_wall > $2 THEN hold_end_wall - hold_wall ELSE $2 END";
+    sqlx::query(sql).bind(int(wall)).bind(int(span_ms)).execute(&mut *connection).await?;
     add_change(connection, RECOVERY, "", wall).await
 }
 
-/// Returns true while starts are held. They are also held if the database lacks `anchor`, and no instance has noticed that yet.
-pub(crate) async fn is_on_hold(
-    connection: &mut AnyConnection,
-    anchor: Option<Anchor>,
-    wall: u64,
-) -> Result<bool, Error> {
-    let sql = "SELECT CAST(CASE WHEN $1 > 0 AND NOT EXISTS (SELECT 1 FROM changes WHERE seq = $1 AND wall = $2) THEN 1 \
-               WHEN hold_end_wall <= $3 OR hold_wall > $4 THEN 0 \
-               WHEN EXISTS (SELECT 1 FROM kitchens WHERE retired = 0 AND contact_wall > 0 AND (contact_wall < s.hold_wall OR recall_before > 0)) \
-               THEN 1 ELSE 0 END AS BIGINT) AS held FROM backend_state s";
+/// The latest hold on starts.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Hold {
+    /// The wall-clock time at which it began.
+    pub id: u64,
+    /// 0 once it has ended.
+    pub span_ms: u64,
+    pub awaits_kitchen: bool,
+    /// True if the database lacks the instance's anchor, so that another hold is about to begin.
+    pub is_anchor_lost: bool,
+}
+
+pub(crate) async fn read_hold(connection: &mut AnyConnection, anchor: Option<Anchor>) -> Result<Hold, Error> {
+    let sql = format!(
+        "SELECT hold_wall, hold_end_wall, \
+         CAST(CASE WHEN $1 > 0 AND NOT EXISTS (SELECT 1 FROM changes WHERE seq = $1 AND wall = $2) THEN 1 ELSE 0 END AS BIGINT) AS lost, \
+         CAST(CASE WHEN hold_end_wall = 0 THEN 0 WHEN EXISTS ({AWAITED}) THEN 1 ELSE 0 END AS BIGINT) AS awaits FROM backend_state s"
+    );
     let anchor = anchor.unwrap_or_default();
-    let query =
-        sqlx::query(sql).bind(int(anchor.seq)).bind(int(anchor.wall)).bind(int(wall)).bind(int(wall + SKEW_MS_MAX));
-    flag(&query.fetch_one(connection).await?, "held")
+    let row =
+        sqlx::query(AssertSqlSafe(sql)).bind(int(anchor.seq)).bind(int(anchor.wall)).fetch_one(connection).await?;
+    let id = number(&row, "hold_wall")?;
+    let span_ms = number(&row, "hold_end_wall")?.saturating_sub(id);
+    Ok(Hold { id, span_ms, awaits_kitchen: flag(&row, "awaits")?, is_anchor_lost: flag(&row, "lost")? })
+}
+
+pub(crate) async fn end_hold(connection: &mut AnyConnection, id: u64) -> Result<(), Error> {
+    let query = sqlx::query("UPDATE backend_state SET hold_end_wall = 0 WHERE hold_wall = $1");
+    query.bind(int(id)).execute(connection).await?;
+    Ok(())
 }
 
 /// Makes sure that the next configuration gets a version above `floor`.

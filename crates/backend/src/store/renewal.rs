@@ -13,7 +13,7 @@ const RENEW: &str = "UPDATE kitchens SET beat = beat + 1, contact_wall = $2, \
     logs_cursor = CASE WHEN logs_cursor < $9 THEN $9 ELSE logs_cursor END, \
     report_update = CASE WHEN $10 = '' THEN report_update ELSE $10 END \
     WHERE id = $1 AND beat = $5 AND stamp = $6 AND cursor >= $7 AND logs_cursor < $8 AND recall_before = 0 \
-    AND contact_wall >= (SELECT hold_wall FROM backend_state) RETURNING id";
+    AND seen_hold = (SELECT hold_wall FROM backend_state) RETURNING id";
 
 /// An exchange without outcomes, which is about to be stored.
 pub(crate) struct Renewal {

@@ -57,14 +57,14 @@ impl Tally {
 }
 
 impl Store {
-    /// Returns each kitchen's counters at the start of a day. A kitchen that has not reported since then is omitted.
-    pub(crate) async fn tallies(&self, day: u64) -> Result<BTreeMap<Id, Tally>, Error> {
-        let sql = "SELECT kitchen, CAST(MIN(packed) AS BIGINT) AS packed, CAST(MIN(discarded) AS BIGINT) AS discarded, \
+    /// Returns each kitchen's first tally from a day on, and the day of that tally. A kitchen that has not reported since then is omitted.
+    pub(crate) async fn tallies(&self, day: u64) -> Result<BTreeMap<Id, (u64, Tally)>, Error> {
+        let sql = "SELECT kitchen, CAST(MIN(day) AS BIGINT) AS day, CAST(MIN(packed) AS BIGINT) AS packed, CAST(MIN(discarded) AS BIGINT) AS discarded, \
                    CAST(MIN(kept) AS BIGINT) AS kept, CAST(MIN(broken) AS BIGINT) AS broken FROM tallies WHERE day >= $1 GROUP BY kitchen";
         let read = |row: &AnyRow| {
             let (packed, discarded) = (number(row, "packed")?, number(row, "discarded")?);
             let tally = Tally { packed, discarded, kept: number(row, "kept")?, broken: number(row, "broken")? };
-            Ok((id(&text(row, "kitchen")?)?, tally))
+            Ok((id(&text(row, "kitchen")?)?, (number(row, "day")?, tally)))
         };
         sqlx::query(sql).bind(int(day)).fetch_all(&self.read).await?.iter().map(read).collect()
     }

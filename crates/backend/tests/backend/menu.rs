@@ -54,7 +54,8 @@ both! {
         assert_eq!(site.first.put("/v1/orders/a", &order).await.1["total"], total);
         assert_eq!(site.first.get("/v1/orders/a").await["total"], total);
         offer(&mut line, json!({ "sizes": sizes, "options": options })).await;
-        assert_eq!(site.first.get("/v1/orders/a").await["total"], Value::Null);
+        assert_eq!(site.first.get("/v1/orders/a").await["total"], total, "a sale keeps its price");
+        assert_eq!(site.first.put("/v1/orders/b", &order).await.1["total"], Value::Null);
     }
 
     async fn orders_with_long_notes_are_spread_over_several_responses(site: Site) {
