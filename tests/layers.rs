@@ -23,7 +23,7 @@ const LIBRARIES: &[(&str, &[&str])] = &[
     ("rstar", &["crates/backend"]),
     ("rcgen", &["crates/net"]),
     ("hyper", &["crates/web", "tools/bench"]),
-    ("calamine", &["crates/menu"]),
+    ("calamine", &["crates/menu", "tools/simulation"]),
     ("rust_xlsxwriter", &["crates/menu"]),
     ("plotters", &["tools/bench"]),
     ("smoltcp", &["tools/machines"]),

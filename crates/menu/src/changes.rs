@@ -7,10 +7,11 @@ use serde_json::Value;
 use brigade_api::menu::{Fields, MenuDifference, MenuDocument};
 use brigade_kitchen::Recipe;
 use brigade_types::allergens::Statement;
+use brigade_types::prices::format_amount;
 
 use crate::document::{Shared, describe_recipe, expand_dish};
 use crate::statements::{DETAILS, OPTION_DETAILS, UNCONFIRMED};
-use crate::values::{format_amounts, format_duration, format_list, format_money, read_title};
+use crate::values::{format_amounts, format_duration, format_list, read_title};
 use crate::{Menu, list_briefly, name_recipe};
 
 const DIFFERENCES_MAX: usize = 500;
@@ -50,7 +51,7 @@ pub fn describe_prices(dish: &Fields, document: &MenuDocument) -> String {
     let mut sizes: Vec<(i64, &str)> =
         Shared::Sizes.list_in(&dish).map(|(id, size)| (add(size), read_title(id, size))).collect();
     sizes.sort_unstable();
-    let sizes = sizes.into_iter().map(|(amount, title)| format!("{title} {}", format_money(amount, currency)));
+    let sizes = sizes.into_iter().map(|(amount, title)| format!("{title} {}", format_amount(amount, currency)));
     [format_value("price", price, currency)].into_iter().chain(sizes).collect::<Vec<_>>().join(", ")
 }
 
@@ -140,7 +141,7 @@ fn compare_fields(part: &str, old: &Fields, new: &Fields, currencies: [&str; 2])
 
 fn format_value(field: &str, value: &Value, currency: &str) -> String {
     let show_money = |amount: &Value| {
-        format!("{} {currency}", format_money(amount.as_i64().unwrap_or(0), currency)).trim().to_owned()
+        format!("{} {currency}", format_amount(amount.as_i64().unwrap_or(0), currency)).trim().to_owned()
     };
     match (field, value) {
         ("price", _) => show_money(&value["amount"]),

@@ -13,6 +13,7 @@ mod sheet;
 mod statements;
 mod values;
 mod warnings;
+pub mod xlsx;
 
 use std::collections::BTreeMap;
 
@@ -25,7 +26,7 @@ pub use review::Review;
 pub use schemas::describe_entries;
 pub use settings::{AllSettings, SettingsBody};
 pub use sheet::{export_menu, find_entry, import_menu, import_sheet, is_workbook, read_spreadsheet};
-pub use values::{format_allergens, read_allergens};
+pub use values::{format_allergens, read_allergens, read_price};
 pub use warnings::list_warnings;
 
 /// Maximum size of a spreadsheet or a menu document, in bytes.

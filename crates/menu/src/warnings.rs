@@ -8,8 +8,9 @@ use brigade_kitchen::{Gate, Millis, Recipe, RecipeId};
 use brigade_types::allergens::ASK_STAFF;
 use brigade_types::dish::{Allergens, Times};
 use brigade_types::ids::OptionId;
+use brigade_types::prices::format_amount;
 
-use crate::values::{ALLERGENS, find_allergen, find_similar, format_duration, format_money};
+use crate::values::{ALLERGENS, find_allergen, find_similar, format_duration};
 use crate::{Menu, NAMES_MAX, list_names, name_recipe};
 
 /// The usual range of each time, in the order of `Times::NAMES`. A Neapolitan pizza bakes for a minute, and a deep dish for half an hour.
@@ -173,7 +174,7 @@ pub(crate) fn list_lost_limits(old: &Recipe, new: &Recipe) -> Vec<Message> {
 fn check_price(old: &Recipe, new: &Recipe) -> Option<Message> {
     let (old, new) = old.price.as_ref().zip(new.price.as_ref()).filter(|(old, new)| old.currency == new.currency)?;
     let (low, high) = (u64::from(old.amount.min(new.amount)), u64::from(old.amount.max(new.amount)));
-    let [before, after] = [old, new].map(|price| format_money(price.amount.into(), &price.currency));
+    let [before, after] = [old, new].map(|price| format_amount(price.amount, &price.currency));
     (high > 0 && high >= PRICE_FACTOR * low)
         .then(|| Message::new("warning.price_jump").with("before", before).with("after", after))
 }

@@ -17,6 +17,7 @@ macro_rules! build {
 }
 
 mod history;
+mod inspector;
 mod numbers;
 mod period;
 mod replay;
@@ -25,13 +26,16 @@ mod source;
 mod spans;
 mod statistics;
 mod timeline;
+mod wording;
 
+pub use inspector::{PizzaFacts, PizzaFinder, write_inspector_workbook};
 pub use numbers::find_by_number;
 pub use period::Period;
 pub use replay::Replay;
-pub use report::{TABLES, build_report, write_csv};
+pub use report::{TABLES, build_report, write_csv, write_workbook};
 pub use source::Source;
 pub use timeline::build_timeline;
+pub use wording::format_duration;
 
 /// Why history can't be read.
 #[derive(Debug, thiserror::Error)]

@@ -9,7 +9,7 @@ use crate::history::indexes::{self, Index};
 use crate::history::journal::Notes;
 use crate::{Error, Period, Source};
 
-/// Returns the orders that had this number on a day, oldest first. An order keeps its number until it is closed, even across days.
+/// Returns the orders that had this number on a day, oldest first. An order keeps its number until it is handed out, even across days.
 ///
 /// Screens show a shop's own number instead of the daily one, so that number comes first. It need not be unique.
 pub fn find_by_number(source: &dyn Source, day: &Period, number: u32) -> Result<Vec<OrderId>, Error> {
@@ -33,6 +33,11 @@ pub fn find_by_number(source: &dyn Source, day: &Period, number: u32) -> Result<
     for (_, note) in Notes::read(source, span.clone())?.iter() {
         if let Note::Closed { order, number, .. } = note {
             source.read_order(order, *number)?.map_or(Ok(()), &mut visit)?;
+        }
+    }
+    if span.contains(&day.now) {
+        for id in source.read_kitchen(|kitchen| kitchen.list_ready_with_number(number)) {
+            source.read_any_order(&id)?.map_or(Ok(()), &mut visit)?;
         }
     }
     if span.start < since {

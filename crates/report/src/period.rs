@@ -84,7 +84,7 @@ impl Period {
     }
 }
 
-fn to_timestamp(wall: u64) -> Timestamp {
+pub(crate) fn to_timestamp(wall: u64) -> Timestamp {
     i64::try_from(wall).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok()).unwrap_or(Timestamp::MAX)
 }
 

@@ -85,6 +85,19 @@ impl dyn Source + '_ {
         Ok(archived.transpose().map_err(Error::Row)?.filter(|archived| archived.order.number == number))
     }
 
+    /// Returns an order, whether it is open or closed.
+    pub(crate) fn read_any_order(&self, id: &OrderId) -> Result<Option<ArchivedOrder>, Error> {
+        let open = self.read_kitchen(|kitchen| {
+            let order = kitchen.order(id)?.clone();
+            let pizzas = order.pizzas.iter().filter_map(|pizza| kitchen.pizza(*pizza)).cloned().collect();
+            Some(ArchivedOrder { order, pizzas })
+        });
+        if open.is_some() {
+            return Ok(open);
+        }
+        self.read_row(&archive_key(id))?.map(|bytes| ArchivedOrder::read(&bytes)).transpose().map_err(Error::Row)
+    }
+
     /// Returns a dish's present name, or else its ID.
     pub(crate) fn name_dish(&self, id: &RecipeId) -> String {
         let title = self.read_kitchen(|kitchen| kitchen.known_recipe(id).map(|recipe| recipe.title.clone()));

@@ -34,6 +34,10 @@ impl Spans {
         later.iter().take_while(move |span| span.start < window.end).map(move |span| overlap(span, &window))
     }
 
+    pub fn contains(&self, wall: u64) -> bool {
+        self.clip(wall..wall.saturating_add(1)).next().is_some()
+    }
+
     pub fn intersect(&self, other: &Self) -> Self {
         other.iter().flat_map(|window| self.clip(window)).collect()
     }

@@ -5,9 +5,11 @@ use std::io;
 
 use brigade_api::kitchen::report::KitchenReport;
 use brigade_kitchen::dish::Price;
+use brigade_kitchen::hours::{Hours, Period as Opening};
+use brigade_kitchen::orders::status_index::status_key;
 use brigade_kitchen::recipe::built_in_menu;
 use brigade_kitchen::rows::InMemory;
-use brigade_kitchen::{Command, DeviceKind, Kitchen, PizzaState, Recipe, Rules};
+use brigade_kitchen::{Command, DeviceKind, Kitchen, OrderStatus, PizzaState, Recipe, Rules};
 use brigade_report::{Period, Replay, Source, build_report, build_timeline, find_by_number, write_csv};
 use brigade_simulate::arrivals::{Rate, at_rate};
 use brigade_simulate::plan::Arrival;
@@ -41,7 +43,29 @@ impl<'a> Run<'a> {
     }
 
     fn period(&self, day: &str) -> Period {
-        Period::ending_with(day, 1, Calendar::new("UTC", "00:00").unwrap(), START + self.now).unwrap()
+        Period::ending_with(day, 1, self.calendar(), START + self.now).unwrap()
+    }
+
+    fn calendar(&self) -> Calendar {
+        Calendar::new("UTC", "00:00").unwrap().with_starts(self.site.kitchen().day_starts().cloned())
+    }
+
+    /// Opens the kitchen for these hours on every day.
+    fn put_hours(&mut self, periods: &[(u16, u16)]) {
+        let day = periods.iter().map(|(opens, closes)| Opening { opens: opens * 60, closes: closes * 60 }).collect();
+        self.site.apply(Command::PutHours { hours: Some(Hours { week: vec![day; 7], ..Hours::default() }) });
+    }
+
+    fn switch(mut self, at: u64, is_on: bool) -> Self {
+        self = self.go_on(at);
+        [DeviceKind::BeforeOven, DeviceKind::Oven, DeviceKind::AfterOven]
+            .into_iter()
+            .for_each(|kind| self.site.set_power(kind, is_on));
+        self
+    }
+
+    fn take_charge(&mut self, node: u64, gap_measured: bool) {
+        self.site.apply(Command::TakeCharge { node, incarnation: 1, gap_measured, kitchen: String::new() });
     }
 
     fn report(&self, day: &str) -> KitchenReport {
@@ -91,6 +115,97 @@ fn value_keeps_prices_of_its_day() {
     run.site.apply(Command::PutRecipe { recipe: priced(plan.menu[0].clone(), 1_000) });
     let run = run.go_on(DAY + 20 * HOUR);
     assert_eq!(["yesterday", "today"].map(|day| run.report(day).totals.value), [Some(5_400), Some(6_000)]);
+}
+
+#[test]
+fn sale_keeps_price_at_which_it_was_ordered() {
+    let plan = plan_orders([HOUR]);
+    let mut run = Run::until(&plan, HOUR + 1_000);
+    run.site.apply(Command::PutRecipe { recipe: priced(plan.menu[0].clone(), 1_500) });
+    assert_eq!(run.go_on(2 * HOUR).report("today").totals.value, Some(1_800));
+}
+
+#[test]
+fn new_night_hours_end_day_after_closing_and_leave_earlier_days_alone() {
+    let plan = plan_orders([20 * HOUR, DAY + HOUR, DAY + 20 * HOUR, 2 * DAY + HOUR, 2 * DAY + 20 * HOUR]);
+    let mut run = Run::until(&plan, DAY + 12 * HOUR);
+    run.put_hours(&[(17, 26)]);
+    let run = run.go_on(2 * DAY + 22 * HOUR);
+    assert_eq!(["2027-01-04", "2027-01-05", "2027-01-06"].map(|day| run.report(day).totals.orders), [1, 3, 1]);
+    // None of these orders was handed out, so each keeps its number.
+    let found = [1, 2, 3, 4, 5].map(|number| find_by_number(&run.source(), &run.period("today"), number).unwrap());
+    assert_eq!(found, [0, 1, 2, 3, 4].map(|n| vec![format!("order-{n}").parse().unwrap()]));
+}
+
+#[test]
+fn closed_time_is_no_downtime_but_idle_open_time_is() {
+    let plan = plan_orders([12 * HOUR, 18 * HOUR]);
+    let mut run = Run::until(&plan, 0);
+    run.put_hours(&[(11, 14), (17, 23)]);
+    let mut run = run.switch(14 * HOUR + MINUTE, false).go_on(16 * HOUR + 50 * MINUTE);
+    run.take_charge(2, false);
+    run.take_charge(3, true);
+    let mut run =
+        run.switch(16 * HOUR + 55 * MINUTE, true).switch(21 * HOUR, false).switch(21 * HOUR + 10 * MINUTE, true);
+    run.take_charge(3, true);
+    let mut run = run.go_on(DAY + HOUR);
+    run.put_hours(&[(6, 23)]);
+    let report = run.report("yesterday");
+    let minutes = |ms: Option<u64>| (ms.unwrap() + MINUTE / 2) / MINUTE;
+    let interruptions: Vec<_> =
+        report.interruptions.iter().flatten().map(|it| (it.kind.as_str(), minutes(it.duration_ms))).collect();
+    assert_eq!(interruptions, [("stop", 10)]);
+    assert!(report.devices.iter().all(|device| minutes(device.down_ms) == 10), "{:#?}", report.devices);
+}
+
+#[test]
+fn waste_counts_once_among_outages_and_on_day_of_its_discard() {
+    let plan = plan_orders([DAY - 4 * MINUTE; 6]);
+    let mut run = Run::until(&plan, DAY - 4 * MINUTE);
+    for n in 1..15 {
+        run = run.go_on(DAY - 4 * MINUTE + n * 15_000);
+        run.take_charge(1, false);
+    }
+    let run = run.go_on(DAY - 1);
+    let discarded = run.site.kitchen().meta().discarded;
+    let run = run.go_on(DAY + 2 * HOUR);
+    let [yesterday, today] = ["yesterday", "today"].map(|day| run.report(day));
+    assert!(discarded > 0 && today.totals.orders > 3, "the orders must span midnight: {discarded} {:?}", today.totals);
+    let in_all = run.site.kitchen().meta().discarded;
+    assert_eq!([yesterday.totals.wasted_pizzas, today.totals.wasted_pizzas], [discarded, in_all - discarded]);
+    let both = build_report(&run.source(), &Period::ending_with("today", 2, run.calendar(), START + run.now).unwrap())
+        .unwrap();
+    assert!((1..=in_all).contains(&both.interruptions.iter().flatten().map(|it| it.wasted_pizzas).sum()), "{both:#?}");
+}
+
+#[test]
+fn summary_compares_running_day_with_same_hours_of_last_week() {
+    let plan = plan_days(8);
+    let mut run = Run::until(&plan, 7 * DAY);
+    run.site.apply(Command::PutRecipe { recipe: priced(plan.menu[0].clone(), 990) });
+    let summary = run.go_on(7 * DAY + 13 * HOUR + 30 * MINUTE).report("today").summary;
+    let expected = [
+        "2 orders became ready, worth 39.60 EUR.",
+        "By this time a week earlier, it was 2 orders, worth 36.00 EUR.",
+        "Sales are up 10 %.",
+        "No order was late or failed, and no pizza was wasted.",
+    ];
+    assert_eq!(summary.iter().map(|it| it.text.as_str()).collect::<Vec<_>>(), expected);
+}
+
+#[test]
+fn status_index_gains_orders_from_before_upgrade() {
+    let plan = Plan { rules: Rules(9), ..plan_days(5) };
+    let mut run = Run::until(&plan, 12 * HOUR + 1_000);
+    run.cancel("order-0");
+    let mut run = run.go_on(4 * DAY);
+    run.site.apply(Command::RaiseRules { to: Rules::NEWEST });
+    assert!(!run.site.kitchen().has_status_index());
+    let mut run = run.go_on(5 * DAY);
+    run.site.apply(Command::CollectOrder { order: "order-1".parse().unwrap() });
+    let count = |status| run.site.archive().range(status_key(status, 0)..status_key(status, u64::MAX)).count();
+    assert!(run.site.kitchen().has_status_index());
+    assert_eq!([OrderStatus::Cancelled, OrderStatus::Collected, OrderStatus::Ready].map(count), [1, 1, 13]);
 }
 
 #[test]
@@ -161,7 +276,11 @@ fn broken_ovens_are_down_and_explain_wait() {
 #[test]
 fn number_names_another_order_on_each_day() {
     let plan = plan_days(2);
-    let run = Run::until(&plan, DAY + 13 * HOUR + MINUTE);
+    let mut run = Run::until(&plan, 20 * HOUR);
+    for n in 0..3 {
+        run.site.apply(Command::CollectOrder { order: format!("order-{n}").parse().unwrap() });
+    }
+    let run = run.go_on(DAY + 13 * HOUR + MINUTE);
     let find = |day, number| find_by_number(&run.source(), &run.period(day), number).unwrap();
     let found =
         [find("yesterday", 2), find("today", 2), find("today", 3)].map(|ids| ids.first().map(ToString::to_string));

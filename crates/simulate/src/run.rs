@@ -178,6 +178,12 @@ impl<'a> Simulation<'a> {
         }
     }
 
+    /// Lets every device report to a node that has just taken charge.
+    pub fn repeat_reports(&mut self) {
+        self.world.machines.iter_mut().for_each(|machine| machine.is_changed = true);
+        self.send_reports();
+    }
+
     pub fn restore(&mut self, backup: Kitchen, archive: InMemory) {
         (self.agenda, self.events, self.deadline_at) = Default::default();
         for number in 0..self.world.machines.len() {
@@ -247,6 +253,7 @@ impl<'a> Simulation<'a> {
         let of_tenure = matches!(
             command,
             Command::RaiseRules { .. }
+                | Command::SetBusinessDay(_)
                 | Command::RecordFacts { .. }
                 | Command::RecordReport { .. }
                 | Command::JudgeDevice { .. }

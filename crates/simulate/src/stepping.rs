@@ -30,7 +30,12 @@ impl<'a> SteppedKitchen<'a> {
 
     /// Applies a command at the present time.
     pub fn apply(&mut self, command: Command) -> Reply {
-        self.0.apply(command)
+        let is_takeover = matches!(command, Command::TakeCharge { .. });
+        let reply = self.0.apply(command);
+        if is_takeover {
+            self.0.repeat_reports();
+        }
+        reply
     }
 
     /// Switches the devices of one kind on or off. A device that is switched on has lost its pizzas and tasks.

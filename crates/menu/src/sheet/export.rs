@@ -8,7 +8,7 @@ use brigade_api::menu::{Fields, MenuDocument, SheetFormat};
 
 use super::columns::{Kind, PLAIN};
 use super::grid::clean_cell;
-use super::writing::{Cell, write_csv, write_workbook};
+use super::writing::{Cell, write_csv, write_money, write_workbook};
 use crate::Menu;
 use crate::document::{Shared, merge_choice};
 use crate::statements::{pack_menu, read_statement};
@@ -108,9 +108,9 @@ impl Export<'_> {
             (if dish.contains_key("kind") { "side" } else { "pizza" }, self.find_currency(Some(dish)));
         let price = dish.get("price").and_then(|price| price["amount"].as_i64());
         let mut row =
-            vec![read_text(dish, "title"), kind.into(), read_text(dish, "category"), Cell::of_money(price, currency)];
+            vec![read_text(dish, "title"), kind.into(), read_text(dish, "category"), write_money(price, currency)];
         row.extend([price.map_or("", |_| currency).into(), "".into()]);
-        row.extend(self.priced.iter().map(|size| Cell::of_money(find_own_price(dish, size), currency)));
+        row.extend(self.priced.iter().map(|size| write_money(find_own_price(dish, size), currency)));
         let list = |kind: Shared| {
             kind.list_in(dish).map(|(id, _)| self.names[kind as usize][id].as_str()).collect::<Vec<_>>().join(", ")
         };
@@ -130,10 +130,7 @@ impl Export<'_> {
         let surcharge = filled.get("surcharge").and_then(Value::as_i64);
         let mut row =
             vec![read_text(&filled, "title"), if kind == Shared::Sizes { "size" } else { "topping" }.into(), "".into()];
-        row.extend([
-            or_none("surcharge", Cell::of_money(surcharge, currency)),
-            surcharge.map_or("", |_| currency).into(),
-        ]);
+        row.extend([or_none("surcharge", write_money(surcharge, currency)), surcharge.map_or("", |_| currency).into()]);
         row.push(dish.map_or("", |(id, _)| id).into());
         row.extend((0..self.priced.len() + 2).map(|_| "".into()));
         row.push(if kind == Shared::Options { or_none("allergens", read_allergens(&filled)) } else { "".into() });

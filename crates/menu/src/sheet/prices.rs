@@ -3,11 +3,12 @@
 use brigade_api::Message;
 use brigade_api::menu::Fields;
 use brigade_types::dish::{Price, count_minor_digits};
+use brigade_types::prices::format_amount;
 
 use super::columns::Column;
 use super::import::Import;
 use super::records::Record;
-use crate::values::{find_symbol, format_money, is_none, is_symbol_of, parse_money, take_currency};
+use crate::values::{find_symbol, is_none, is_symbol_of, parse_money, take_currency};
 
 /// A currency without a minor unit. It reads an amount that is in cents already.
 const WHOLE_UNITS: &str = "JPY";
@@ -44,7 +45,7 @@ impl Import {
         // Rounding to millionths first removes the error of binary fractions.
         let scale = 10_f64.powi(count_minor_digits(&currency) as i32);
         let exact = (number * scale * 1e6).round() / 1e6;
-        let rounded = format_money(exact.round() as i64, &currency);
+        let rounded = format_amount(exact.round() as i64, &currency);
         if exact.fract() != 0.0 {
             self.doubt(Message::new("warning.price_rounded"), &format!("{name} {rounded}"));
         }

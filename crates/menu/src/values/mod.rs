@@ -15,7 +15,8 @@ pub(crate) use allergens::{
 pub use allergens::{format_allergens, read_allergens};
 pub(crate) use duration::{find_unit_ms, format_duration, parse_duration};
 pub(crate) use lists::{format_amounts, format_list, parse_amounts, split_list};
-pub(crate) use money::{find_symbol, format_money, is_symbol_of, parse_money, take_currency};
+pub use money::read_price;
+pub(crate) use money::{find_symbol, is_symbol_of, parse_money, take_currency};
 pub(crate) use names::{Names, find_similar, fold, has_word, is_one_of, make_id, read_title};
 pub(crate) use terms::is_accent;
 

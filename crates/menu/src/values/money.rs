@@ -1,7 +1,7 @@
 //! Prices, such as `8,50 €`, `$1,200.00` or `9,-`.
 
 use brigade_api::Message;
-use brigade_types::dish::count_minor_digits;
+use brigade_types::dish::{Price, count_minor_digits};
 
 use super::is_one_of;
 
@@ -85,11 +85,10 @@ fn split_decimal(text: &str, digits: usize) -> Option<(&str, &str)> {
     }
 }
 
-pub(crate) fn format_money(amount: i64, currency: &str) -> String {
-    let digits = count_minor_digits(currency) as usize;
-    let number = format!("{:01$}", amount.unsigned_abs(), digits + 1);
-    let (whole, fraction) = number.split_at(number.len() - digits);
-    format!("{}{whole}{}{fraction}", if amount < 0 { "-" } else { "" }, if digits > 0 { "." } else { "" })
+/// Reads a price from a till's export. Returns its amount in minor units, and its currency: the one that it names, or else `currency`.
+pub fn read_price(text: &str, currency: &str) -> Option<Price> {
+    let currency = take_currency(text).1.unwrap_or(currency);
+    Some(Price { amount: parse_money(text, currency).ok()?.try_into().ok()?, currency: currency.to_owned() })
 }
 
 #[cfg(test)]

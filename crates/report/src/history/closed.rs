@@ -30,7 +30,6 @@ pub(crate) struct Closed {
     pub pizzas: usize,
     pub packed: u64,
     pub steps: Vec<Step>,
-    pub waste: Vec<Waste>,
 }
 
 /// The first closing of an order. Head office and the metrics count the same one.
@@ -61,6 +60,10 @@ pub(crate) type Dish = (RecipeId, Option<OptionId>);
 
 /// A discarded pizza that had been started.
 pub(crate) struct Waste {
+    pub order: OrderId,
+    pub daily_number: Option<u32>,
+    /// The time that decides its day. It differs from `wall` only if the journal lacks the pizza.
+    pub counted_wall: u64,
     pub pizza: PizzaId,
     pub recipe: Option<RecipeId>,
     pub reason: DiscardReason,
@@ -82,7 +85,6 @@ impl Closed {
         let all = discarded.chain(pizzas.iter().map(|pizza| (pizza.id, pizza.recipe_version, &pizza.history)));
         let steps =
             all.flat_map(|(id, version, past)| past.iter().filter_map(move |past| Step::new(order, id, version, past)));
-        let started = order.discarded.iter().filter(|pizza| pizza.state != PizzaState::Queued);
         Self {
             id: order.id.clone(),
             daily_number: Some(order.daily_number).filter(|number| *number > 0),
@@ -97,7 +99,6 @@ impl Closed {
             pizzas: order.items.len(),
             packed: pizzas.iter().filter(|pizza| pizza.state == PizzaState::Packed).count() as u64,
             steps: steps.collect(),
-            waste: started.map(|pizza| Waste::new(order, pizza)).collect(),
         }
     }
 
@@ -158,14 +159,22 @@ impl Step {
 
 impl Waste {
     pub fn new(order: &Order, pizza: &DiscardedPizza) -> Self {
+        let wall = find_wall(order, pizza.at, pizza.wall);
         Self {
+            order: order.id.clone(),
+            daily_number: Some(order.daily_number).filter(|number| *number > 0),
+            counted_wall: wall,
             pizza: pizza.pizza,
             recipe: order.find_item(pizza.pizza).map(|item| item.recipe.clone()),
             reason: pizza.reason,
-            wall: find_wall(order, pizza.at, pizza.wall),
+            wall,
             cause: Cause::Unknown,
             words: pizza.word.as_ref().map(|word| format!("{}: {}", word.actor, word.reason)),
         }
+    }
+
+    pub fn list_all(order: &Order) -> impl Iterator<Item = Self> {
+        order.discarded.iter().filter(|pizza| pizza.state != PizzaState::Queued).map(|pizza| Self::new(order, pizza))
     }
 
     /// Takes the cause and the device's words from the notes about the order.

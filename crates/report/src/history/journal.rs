@@ -9,6 +9,9 @@ use brigade_kitchen::{DeviceId, OrderId};
 use crate::spans::Spans;
 use crate::{Error, Source};
 
+/// A takeover is followed by a few rows about spoilt pizzas, and then by the note of its standstill.
+const FIRST_ROWS: usize = 16;
+
 /// Notes with their wall-clock times, oldest first.
 pub(crate) struct Notes(Vec<(u64, Note)>);
 
@@ -16,6 +19,16 @@ impl Notes {
     pub fn read(source: &dyn Source, span: Range<u64>) -> Result<Self, Error> {
         let rows = read_series(source, Series::Notes, span, Note::read)?;
         Ok(Self(rows.into_iter().flat_map(|(wall, notes)| notes.into_iter().map(move |note| (wall, note))).collect()))
+    }
+
+    /// Reads the first notes from this time on. An interruption is noted at its end, so they have any that reaches back across it.
+    pub fn read_first(source: &dyn Source, wall: u64) -> Result<Self, Error> {
+        let mut notes = Vec::new();
+        for (key, value) in source.list_rows_after(&Series::Notes.key_before(wall), FIRST_ROWS)? {
+            let Some(wall) = Series::Notes.read_wall(&key) else { break };
+            notes.extend(Note::read(&value).map_err(Error::Row)?.into_iter().map(|note| (wall, note)));
+        }
+        Ok(Self(notes))
     }
 
     pub fn iter(&self) -> impl Iterator<Item = (u64, &Note)> {
@@ -42,16 +55,8 @@ pub(crate) fn group_by_order<'a>(notes: impl Iterator<Item = &'a Note>) -> BTree
 pub(crate) struct States(Vec<(Range<u64>, Availability)>);
 
 impl States {
-    /// The first state is cut off at the start of `span`, and the last one at its end.
     pub fn read(source: &dyn Source, span: Range<u64>) -> Result<Self, Error> {
-        let series = Series::Availability;
-        let before =
-            source.find_row_before(&series.key_before(span.start))?.filter(|(key, _)| series.read_wall(key).is_some());
-        let first = before.map(|(_, value)| Availability::read(&value)).transpose().map_err(Error::Row)?;
-        let changes = read_series(source, series, span.clone(), Availability::read)?;
-        let rows: Vec<_> = first.map(|state| (span.start, state)).into_iter().chain(changes).collect();
-        let ends: Vec<u64> = rows.iter().skip(1).map(|(wall, _)| *wall).chain([span.end]).collect();
-        Ok(Self(rows.into_iter().zip(ends).map(|((start, state), end)| (start..end, state)).collect()))
+        read_states(source, Series::Availability, span, Availability::read).map(Self)
     }
 
     pub fn select(&self, holds: impl Fn(&Availability) -> bool) -> Spans {
@@ -73,6 +78,22 @@ impl States {
         let stopped = self.select(|state| state.stop.is_some());
         stopped.iter().filter_map(|span| Some((span.clone(), find_cause(span.start)?))).collect()
     }
+}
+
+/// Reads a series whose rows each last until the next. The first state is cut off at the start of `span`, and the last one at its end.
+pub(super) fn read_states<T>(
+    source: &dyn Source,
+    series: Series,
+    span: Range<u64>,
+    decode: fn(&[u8]) -> Result<T, String>,
+) -> Result<Vec<(Range<u64>, T)>, Error> {
+    let before =
+        source.find_row_before(&series.key_before(span.start))?.filter(|(key, _)| series.read_wall(key).is_some());
+    let first = before.map(|(_, value)| decode(&value)).transpose().map_err(Error::Row)?;
+    let changes = read_series(source, series, span.clone(), decode)?;
+    let rows: Vec<_> = first.map(|state| (span.start, state)).into_iter().chain(changes).collect();
+    let ends: Vec<u64> = rows.iter().skip(1).map(|(wall, _)| *wall).chain([span.end]).collect();
+    Ok(rows.into_iter().zip(ends).map(|((start, state), end)| (start..end, state)).collect())
 }
 
 fn read_series<T>(

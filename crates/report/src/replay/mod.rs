@@ -3,6 +3,7 @@
 //! The simulation has the devices' measured times and their downtimes. It has no dropped pizzas, remakes or cancelled orders, so the result
 //! says how far the unchanged replay is from the real day.
 
+mod advice;
 mod menu;
 mod variants;
 
@@ -88,12 +89,14 @@ impl Replay {
             let result = self.simulate(&variant.devices, &variant.adapt_settings(&self.plan.settings));
             build!(ReplayVariant { kind, device, change: variant.change, result })
         });
+        let variants: Vec<ReplayVariant> = variants.collect();
         let means = unchanged.ready_mean_ms.zip(self.actual.ready_mean_ms);
         build!(DayReplay {
             day,
             state: "done".to_owned(),
             orders,
-            variants: variants.collect(),
+            advice: Some(advice::advise(&variants, &unchanged, &self.actual)),
+            variants,
             deviation_permille: means
                 .and_then(|(ms, actual)| ((ms as i64 - actual as i64) * 1_000).checked_div(actual as i64)),
             actual: Some(self.actual.clone()),

@@ -14,9 +14,14 @@ use crate::history::groups::{Group, list_groups};
 use crate::history::journal::States;
 use crate::spans::{Spans, measure, overlap};
 
-pub(super) fn find_bottleneck(source: &dyn Source, history: &History, states: &States) -> Option<BusiestDevices> {
+pub(super) fn find_bottleneck(
+    source: &dyn Source,
+    history: &History,
+    states: &States,
+    service: &Spans,
+) -> Option<BusiestDevices> {
     let hour = find_busiest_hour(history)?;
-    let service: Spans = history.find_service().clip(hour.clone()).collect();
+    let service: Spans = service.clip(hour.clone()).collect();
     let measure_load = |group: Group| {
         let capacity_ms = group.devices.iter().map(|(id, facts)| {
             count_places(facts) * (service.sum_ms() - states.select_device(id, false).intersect(&service).sum_ms())

@@ -18,16 +18,16 @@ pub(super) fn list_devices(
     history: &History,
     earlier: &[History],
     states: &States,
+    service: &Spans,
 ) -> Vec<DeviceFigures> {
     let ids: BTreeSet<&DeviceId> = history.list_steps().map(|step| &step.device).chain(states.list_devices()).collect();
     let find_kind = |id: &DeviceId| source.read_kitchen(|kitchen| kitchen.device(id).map(|device| device.facts.kind));
     let mut devices: Vec<_> = ids.into_iter().map(|id| (id, find_kind(id))).collect();
     devices.sort_by_key(|(_, kind)| DeviceKind::ALL.iter().position(|known| Some(*known) == *kind));
-    let service = history.find_service();
     let describe = |(id, kind): (&DeviceId, Option<DeviceKind>)| {
-        let working = list_steps(history, id).map(|step| step.span.clone()).collect::<Spans>().intersect(&service);
+        let working = list_steps(history, id).map(|step| step.span.clone()).collect::<Spans>().intersect(service);
         let measure_rest = |is_available| {
-            let spans = states.select_device(id, is_available).intersect(&service);
+            let spans = states.select_device(id, is_available).intersect(service);
             history.is_journaled.then(|| spans.sum_ms() - spans.intersect(&working).sum_ms())
         };
         build!(DeviceFigures {
@@ -55,7 +55,7 @@ pub(super) fn count_steps(history: &History, device: &DeviceId) -> u64 {
 
 fn count_waste(history: &History, device: &DeviceId) -> u64 {
     let cause = Cause::Device(device.clone());
-    history.orders.iter().flat_map(|order| &order.waste).filter(|waste| waste.cause == cause).count() as u64
+    history.waste.iter().filter(|waste| waste.cause == cause).count() as u64
 }
 
 fn list_step_times(history: &History, earlier: &[History], device: &DeviceId) -> Vec<StepTime> {

@@ -7,10 +7,10 @@ use brigade_api::{Message, rfc3339};
 use brigade_kitchen::DiscardReason;
 use brigade_kitchen::journal::Note;
 
-use crate::Source;
 use crate::history::History;
 use crate::history::closed::{Cause, Closed, Waste};
 use crate::history::journal::{Notes, States};
+use crate::history::service::Service;
 use crate::spans::{Spans, measure};
 
 /// The kitchen may need this long to learn that a pizza is spoilt.
@@ -21,6 +21,11 @@ const LAG_MS: u64 = 2_000;
 
 /// A longer pause is a standstill that a failover has ended. It matters only during service.
 const FAILOVER_MS: u64 = 5_000;
+
+/// Staff may switch the kitchen on or off this much within its hours. Such a time is listed only if an order waits.
+const SWITCHING_MS: u64 = 300_000;
+/// A shorter stop is not listed, unless an order was open.
+const MOMENT_MS: u64 = 2_500;
 
 /// A time in which the kitchen did not work normally.
 pub(crate) struct Break {
@@ -37,9 +42,13 @@ impl Break {
 }
 
 /// Returns the breaks, oldest first.
-pub(crate) fn list_breaks(notes: &Notes, states: &States) -> Vec<Break> {
-    let takeovers = notes.iter().filter_map(|(wall, note)| {
-        let Note::TookCharge { node, last_wall, is_outage } = note else { return None };
+pub(crate) fn list_breaks(notes: &[(u64, &Note)], states: &States) -> Vec<Break> {
+    let takeovers = notes.iter().filter_map(|&(wall, note)| {
+        let Note::TookCharge { node, last_wall, is_outage, predecessor } = note else { return None };
+        // A node takes charge again after a restart for new settings, or a loss of its majority. Any pause has a note of its own.
+        if !is_outage && *predecessor == Some(*node) {
+            return None;
+        }
         let kind = if *is_outage { "outage" } else { "failover" };
         Some(Break {
             kind,
@@ -85,49 +94,71 @@ fn add_standstill(breaks: &mut Vec<Break>, span: Range<u64>) {
     });
 }
 
-/// Devices and nodes are switched off at night, so stops and outages count only between a day's first order and its last.
-pub(super) fn list_interruptions(source: &dyn Source, history: &History, states: &States) -> Vec<Interruption> {
-    let open = list_open_orders(source, history);
-    let service: Spans = history.find_service().iter().chain(open.iter().cloned()).collect();
-    let is_plain_failover = |it: &Break| it.kind == "failover" && (!it.is_pause() || measure(&it.span) <= FAILOVER_MS);
-    let is_relevant = |it: &Break| is_plain_failover(it) || service.clip(it.span.clone()).next().is_some();
-    let breaks = list_breaks(&history.notes, states).into_iter().filter(is_relevant);
-    breaks.map(|it| assess(it, history, &open)).collect()
-}
-
-/// Returns the times of the orders that are still open.
-fn list_open_orders(source: &dyn Source, history: &History) -> Vec<Range<u64>> {
-    source.read_kitchen(|kitchen| {
-        let waiting = kitchen.active_orders().filter(|order| order.ready_wall.is_none());
-        waiting.map(|order| order.placed_wall..history.period.now).collect()
-    })
-}
-
-fn assess(it: Break, history: &History, still_open: &[Range<u64>]) -> Interruption {
-    let is_pause = it.is_pause();
-    let Break { kind, span, message } = it;
-    let is_hit = |open: &Range<u64>| open.start <= span.end && span.start < open.end;
-    let hit: Vec<&Closed> =
-        history.orders.iter().filter(|order| order.find_span().is_some_and(|open| is_hit(&open))).collect();
-    let orders = (hit.len() + still_open.iter().filter(|open| is_hit(open)).count()) as u64;
-    let is_cost = |waste: &&Waste| {
-        let has_other_cause = matches!(waste.reason, DiscardReason::Cancelled | DiscardReason::JudgedBad)
-            || (kind == "failover" && matches!(waste.cause, Cause::Device(_)));
-        (span.start..=span.end + AFTERMATH_MS).contains(&waste.wall) && !has_other_cause
+/// Devices and nodes are switched off at night, so only the time in service counts. `later` has the first notes after the period.
+pub(super) fn list_interruptions(
+    history: &History,
+    later: &Notes,
+    states: &States,
+    service: &Service,
+) -> Vec<Interruption> {
+    let notes: Vec<_> = history.notes.iter().chain(later.iter()).collect();
+    let breaks = list_breaks(&notes, states).into_iter();
+    let breaks: Vec<_> = breaks.filter_map(|it| Some((find_part_in_service(&it, history, service)?, it))).collect();
+    let mut wasted = vec![0; breaks.len()];
+    for waste in &history.waste {
+        // The latest break is the likeliest cause.
+        if let Some(n) = breaks.iter().rposition(|(_, it)| it.may_have_caused(waste)) {
+            wasted[n] += 1;
+        }
+    }
+    let assess = |((part, it), wasted_pizzas): ((Spans, Break), u64)| {
+        let hit: Vec<&Closed> =
+            history.orders.iter().filter(|order| order.find_span().is_some_and(|open| it.hits(&open))).collect();
+        let orders = (hit.len() + service.open_orders.iter().filter(|open| it.hits(open)).count()) as u64;
+        let is_switching = orders == 0
+            && part.sum_ms() < SWITCHING_MS
+            && [it.span.start, it.span.end].into_iter().any(|wall| service.was_closed(wall));
+        // Devices that are paired one by one leave a stage empty for a moment.
+        let is_moment = orders == 0 && it.kind == "stop" && part.sum_ms() < MOMENT_MS;
+        // An idle kitchen writes no entries, so the last one says nothing about the start of a failover.
+        let is_timed = it.is_pause() || orders > 0;
+        let start = part.iter().next().map_or(it.span.start, |first| first.start);
+        let delays = || hit.iter().filter_map(|order| order.find_delay_ms());
+        let interruption = build!(Interruption {
+            kind: it.kind.to_owned(),
+            text: it.message.to_english(),
+            at: rfc3339(if is_timed { start } else { it.span.end }),
+            duration_ms: is_timed.then(|| part.sum_ms()),
+            orders,
+            late_orders: delays().count() as u64,
+            late_ms: delays().sum(),
+            wasted_pizzas,
+            message: it.message.clone(),
+        });
+        (!(is_switching || is_moment) || !is_timed).then_some(interruption)
     };
-    // An idle kitchen writes no entries, so the last one says nothing about the start of a failover.
-    let is_timed = is_pause || orders > 0;
-    build!(Interruption {
-        kind: kind.to_owned(),
-        text: message.to_english(),
-        message,
-        at: rfc3339(if is_timed { span.start } else { span.end }),
-        duration_ms: is_timed.then(|| measure(&span)),
-        orders,
-        late_orders: hit.iter().filter_map(|order| order.find_delay_ms()).count() as u64,
-        late_ms: hit.iter().filter_map(|order| order.find_delay_ms()).sum(),
-        wasted_pizzas: hit.iter().flat_map(|order| &order.waste).filter(is_cost).count() as u64,
-    })
+    breaks.into_iter().zip(wasted).filter_map(assess).collect()
+}
+
+/// Returns None for a break that does not concern the period's service.
+fn find_part_in_service(it: &Break, history: &History, service: &Service) -> Option<Spans> {
+    if it.kind == "failover" && (!it.is_pause() || measure(&it.span) <= FAILOVER_MS) {
+        let is_relevant = history.period.span().contains(&it.span.end) && !service.was_closed(it.span.end);
+        return is_relevant.then(|| Spans::from_iter([it.span.clone()]));
+    }
+    Some(service.spans.clip(it.span.clone()).collect()).filter(|part: &Spans| part.sum_ms() > 0)
+}
+
+impl Break {
+    fn hits(&self, open: &Range<u64>) -> bool {
+        open.start <= self.span.end && self.span.start < open.end
+    }
+
+    fn may_have_caused(&self, waste: &Waste) -> bool {
+        let has_other_cause = matches!(waste.reason, DiscardReason::Cancelled | DiscardReason::JudgedBad)
+            || (self.kind == "failover" && matches!(waste.cause, Cause::Device(_)));
+        (self.span.start..=self.span.end + AFTERMATH_MS).contains(&waste.wall) && !has_other_cause
+    }
 }
 
 #[cfg(test)]

@@ -1,10 +1,12 @@
 //! Counts orders, pizzas and their value by day, hour and dish.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
-use brigade_api::kitchen::report::{DishSales, ReportVolume};
-use brigade_kitchen::{Item, RecipeId};
+use brigade_api::kitchen::report::{DishSales, OtherSales, ReportVolume};
+use brigade_kitchen::{Item, OrderStatus, RecipeId};
+use brigade_simulate::time_of_day::HOUR_MS;
 
 use crate::Source;
 use crate::history::History;
@@ -28,29 +30,45 @@ impl<'a> Sales<'a> {
         Self { history, currency: counts.into_iter().max_by_key(|(_, count)| *count).map(|(currency, _)| currency) }
     }
 
-    pub fn measure(&self, time: String, orders: &[Closed]) -> ReportVolume {
+    /// Returns the figures of a part of the period.
+    pub fn measure(&self, time: String, span: Range<u64>) -> ReportVolume {
+        let History { orders, waste, .. } = self.history;
+        let [first, end] = [span.start, span.end].map(|wall| orders.partition_point(|order| order.closing.wall < wall));
+        let [waste_before, waste_until] =
+            [span.start, span.end].map(|wall| waste.partition_point(|it| it.counted_wall < wall));
+        let orders = &orders[first..end];
         build!(ReportVolume {
             time,
             orders: orders.iter().filter(|order| order.is_ready()).count() as u64,
             pizzas: orders.iter().map(|order| order.packed).sum(),
-            wasted_pizzas: orders.iter().map(|order| order.waste.len() as u64).sum(),
+            wasted_pizzas: (waste_until - waste_before) as u64,
             value: self.sum_value(list_sales(orders)),
         })
     }
 
     pub fn list_days(&self) -> Vec<ReportVolume> {
-        let orders = &self.history.orders;
-        let count_before = |wall| orders.partition_point(|order| order.closing.wall < wall);
-        let days = self.history.period.list_days();
-        days.map(|(date, day)| self.measure(date.to_string(), &orders[count_before(day.start)..count_before(day.end)]))
-            .collect()
+        self.history.period.list_days().map(|(date, day)| self.measure(date.to_string(), day)).collect()
     }
 
     pub fn list_hours(&self) -> Vec<ReportVolume> {
-        let period = &self.history.period;
-        let find_hour = |order: &Closed| period.find_hour(order.closing.wall);
-        let hours = self.history.orders.chunk_by(|a, b| find_hour(a) == find_hour(b));
-        hours.map(|orders| self.measure(period.format_local(find_hour(&orders[0])), orders)).collect()
+        let History { period, orders, waste, .. } = self.history;
+        let walls = orders.iter().map(|order| order.closing.wall).chain(waste.iter().map(|it| it.counted_wall));
+        let starts: BTreeSet<u64> = walls.map(|wall| period.find_hour(wall)).collect();
+        // Where the clocks change by half an hour, an hour is shorter.
+        let find_end = |start: u64| starts.range(start + 1..start + HOUR_MS).next().copied().unwrap_or(start + HOUR_MS);
+        starts.iter().map(|start| self.measure(period.format_local(*start), *start..find_end(*start))).collect()
+    }
+
+    pub fn list_other_currencies(&self) -> Vec<OtherSales> {
+        let mut sums: BTreeMap<&str, OtherSales> = BTreeMap::new();
+        let prices = list_sales(&self.history.orders).filter_map(|(order, item)| order.find_price(item));
+        for price in prices.filter(|price| Some(price.currency.as_str()) != self.currency) {
+            let sum =
+                sums.entry(&price.currency).or_insert_with(|| build!(OtherSales { currency: price.currency.clone() }));
+            sum.items += 1;
+            sum.value += u64::from(price.amount);
+        }
+        sums.into_values().collect()
     }
 
     pub fn list_dishes(&self, source: &dyn Source) -> Vec<DishSales> {
@@ -88,6 +106,9 @@ impl<'a> Sales<'a> {
 
 /// A ready order can still fail, if staff write off its pizzas. Nothing was sold then.
 fn list_sales(orders: &[Closed]) -> impl Iterator<Item = Sale<'_>> {
-    let sold = orders.iter().filter(|order| order.is_ready() && order.status.classic() == "completed");
+    let sold = orders.iter().filter(|order| {
+        order.is_ready()
+            && !matches!(order.status, OrderStatus::Failed | OrderStatus::Cancelled | OrderStatus::Returned)
+    });
     sold.flat_map(|order| order.items.iter().map(move |item| (order, item)))
 }

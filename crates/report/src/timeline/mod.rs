@@ -110,7 +110,7 @@ impl Context {
         let last = order.collected.map_or(span.end, |(_, wall)| wall.max(span.end));
         let notes = Notes::read(source, span.start..last.saturating_add(1))?;
         let states = States::read(source, span.clone())?;
-        Ok(Self { breaks: list_breaks(&notes, &states), span, notes, states })
+        Ok(Self { breaks: list_breaks(&notes.iter().collect::<Vec<_>>(), &states), span, notes, states })
     }
 
     fn list_changes<'a>(&'a self, of: &'a Order) -> impl Iterator<Item = Entry> {

@@ -17,10 +17,14 @@ pub(super) enum Role {
     Status,
     /// The time at which the whole order was cancelled, if it was.
     Cancelled,
+    /// The price of one dish.
+    Price,
+    /// The price of all dishes in the row.
+    Total,
 }
 
 /// Each role, with its name in `--columns` and its usual headers after `fold_name`. Earlier headers take precedence.
-const ROLES: [(Role, &str, &str); 9] = [
+const ROLES: [(Role, &str, &str); 11] = [
     (
         Role::Order,
         "order",
@@ -44,6 +48,8 @@ const ROLES: [(Role, &str, &str); 9] = [
     (Role::Category, "category", "category pizzacategory itemcategory menugroup kategorie warengruppe type"),
     (Role::Status, "status", "void voided cancelled canceled orderstatus status eventtype"),
     (Role::Cancelled, "cancelled", "cancelledat canceledat"),
+    (Role::Price, "price", "unitprice itemprice lineitemprice einzelpreis stückpreis price preis"),
+    (Role::Total, "total", "grosssales grossprice totalprice linetotal gesamtpreis"),
 ];
 
 /// Headers that the user named, such as `time=Uhrzeit,dish=Artikel`. An empty header means that no column has the role.
@@ -81,6 +87,11 @@ impl Columns {
 }
 
 impl Role {
+    /// Only a report needs the prices, so no file is refused because of them.
+    pub(super) fn is_money(self) -> bool {
+        matches!(self, Self::Price | Self::Total)
+    }
+
     pub(super) fn as_str(self) -> &'static str {
         ROLES.iter().find(|(role, ..)| *role == self).expect("every role is listed").1
     }

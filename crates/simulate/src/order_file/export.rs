@@ -106,11 +106,12 @@ fn group_sales(mut sales: Vec<(Millis, &Sale)>, dishes: &mut Dishes) -> Vec<Orde
         if latest.get(sale.order.as_str()).is_none_or(|n| orders[*n].arrival.at + span_ms < at) {
             latest.insert(&sale.order, orders.len());
             let arrival = Arrival { at, items: Vec::new(), promise_ms: None, priority: 0, is_for_later: false };
-            orders.push(Order { arrival, sizes: Vec::new() });
+            orders.push(Order { arrival, sizes: Vec::new(), prices: Vec::new() });
         }
         let order = &mut orders[latest[sale.order.as_str()]];
         order.arrival.items.extend(std::iter::repeat_n(dishes.find_recipe(sale), sale.quantity));
         order.sizes.extend(std::iter::repeat_n(sale.size.clone(), sale.quantity));
+        order.prices.extend(std::iter::repeat_n(sale.price.clone(), sale.quantity));
     }
     orders
 }

@@ -36,7 +36,7 @@ pub fn read(text: &str, menu: &[Recipe]) -> Result<OrderFile, BadPlan> {
         if clock == Clock::TimeOfDay {
             arrival.at = rollover.place(arrival.at, number).map_err(blame_line(number))?;
         }
-        orders.push(Order { arrival, sizes: Vec::new() });
+        orders.push(Order { arrival, sizes: Vec::new(), prices: Vec::new() });
     }
     Ok(OrderFile::new(orders, first_clock.unwrap_or(Clock::Elapsed), Vec::new(), Vec::from_iter(rollover.note)))
 }

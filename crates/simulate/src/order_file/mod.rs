@@ -45,6 +45,18 @@ pub struct Order {
     pub arrival: Arrival,
     /// Size of each pizza, or an empty string. The list itself is empty if the format has no sizes.
     pub sizes: Vec<String>,
+    /// Price of each pizza. The list is empty if the format has no prices.
+    pub prices: Vec<WrittenPrice>,
+}
+
+/// A price as an export has it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct WrittenPrice {
+    /// Empty if the row has none.
+    pub text: String,
+    /// The number of pizzas that it pays for, in thousandths.
+    pub thousandths: u64,
 }
 
 /// Origin of the times in a file.

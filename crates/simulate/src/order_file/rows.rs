@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::BadPlan;
 use crate::words::count;
 
-use super::Options;
 use super::blame_line;
 use super::columns::Role;
 use super::dishes::{clean_name, fold_name};
 use super::stamp::{Time, parse_time, split_stamp};
 use super::table::{Row, Table};
+use super::{Options, WrittenPrice};
 
 /// Largest order that a kitchen can accept.
 const QUANTITY_MAX: i64 = 1_000;
@@ -33,6 +33,7 @@ pub struct Sale {
     pub dish: String,
     pub size: String,
     pub quantity: usize,
+    pub price: WrittenPrice,
 }
 
 struct Reader<'a> {
@@ -119,7 +120,11 @@ impl Reader<'_> {
         if quantity == 0 {
             return self.skip(row, "with a further part of a split dish");
         }
-        Ok(Some(Sale { line: row.line, order, date, time, dish, size, quantity: quantity as usize }))
+        let price = match cell(Role::Price) {
+            "" => WrittenPrice { text: cell(Role::Total).to_owned(), thousandths: share.unsigned_abs() },
+            text => WrittenPrice { text: text.to_owned(), thousandths: WHOLE.unsigned_abs() },
+        };
+        Ok(Some(Sale { line: row.line, order, date, time, dish, size, quantity: quantity as usize, price }))
     }
 
     /// Returns the number of dishes that a part begins. Toast lists a dish that two guests share as 0.5 on each check.

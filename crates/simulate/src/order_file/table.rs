@@ -33,7 +33,7 @@ pub fn find<'a>(text: &'a str, columns: &Columns) -> Result<Table<'a>, BadPlan> 
     };
     let rank = |table: &Table| {
         let is_usable = columns.find_gap(&table.layout).is_none();
-        std::cmp::Reverse((is_usable, table.layout.len(), table.header.count_filled()))
+        std::cmp::Reverse((is_usable, table.list_needed().count(), table.header.count_filled()))
     };
     let best = SEPARATORS.into_iter().flat_map(list_candidates).min_by_key(rank);
     let table = best.ok_or_else(|| BadPlan("the file has no orders".to_owned()))?;
@@ -79,6 +79,10 @@ impl Table<'_> {
             .filter(|row| row.line > self.header.line && row.cells != self.header.cells)
     }
 
+    fn list_needed(&self) -> impl Iterator<Item = (&Role, &usize)> {
+        self.layout.iter().filter(|(role, _)| !role.is_money())
+    }
+
     pub fn has_column(&self, role: Role) -> bool {
         self.layout.contains_key(&role)
     }
@@ -105,7 +109,7 @@ impl Table<'_> {
             };
             let cells = rows.iter().flat_map(|row| row.cells.iter().enumerate());
             // A time such as 18.30 says nothing about numbers.
-            let mut others = cells.filter(|(column, _)| !self.layout.values().any(|used| used == column));
+            let mut others = cells.filter(|(column, _)| !self.list_needed().any(|(_, used)| used == column));
             others.any(|(_, cell)| has_decimals(cell, 2))
                 || rows.iter().all(|row| {
                     !self.read_receipt_type(row).is_empty() && has_decimals(self.read_cell(row, Role::Quantity), 3)
@@ -134,7 +138,7 @@ impl Table<'_> {
     pub fn check_header(&self) -> Result<(), BadPlan> {
         let names = &self.header.cells;
         let is_repeated = |name: &&String| names.iter().filter(|other| fold_name(other) == fold_name(name)).count() > 1;
-        let repeated = self.layout.values().map(|column| &names[*column]).find(is_repeated);
+        let repeated = self.list_needed().map(|(_, column)| &names[*column]).find(is_repeated);
         let explain = |name| blame_line(self.header.line)(format!("two columns are named {name:?}: rename one"));
         repeated.map(explain).map_or(Ok(()), Err)
     }
@@ -142,7 +146,7 @@ impl Table<'_> {
     /// Returns a sentence that names the column for each role, in the form of `--columns`.
     pub fn describe_columns(&self) -> String {
         let describe = |(role, n): (&Role, &usize)| format!("{}={}", role.as_str(), clean_name(&self.header.cells[*n]));
-        format!("Columns: {}.", self.layout.iter().map(describe).collect::<Vec<_>>().join(", "))
+        format!("Columns: {}.", self.list_needed().map(describe).collect::<Vec<_>>().join(", "))
     }
 
     fn explain_gap(&self, gap: &str) -> BadPlan {

@@ -53,8 +53,10 @@ fn export_in_other_forms_gives_same_orders() {
     let stamped = EXPORT.replace("date,time", "timestamp").replace("-01,", "-01T").replace("-13,", "-13T");
     let named = EXPORT.replace("2015-01-01", "1 Jan 2015").replace("2015-01-13", "\"Tue, January 13, 2015\"");
     let texts = [american, german, &EXPORT.replace('\n', "\r"), &stamped, &named].map(|text| text.as_bytes().to_vec());
+    // Prices stay as they are written.
+    let list = |file: OrderFile| Vec::from_iter(file.orders.into_iter().map(|order| (order.arrival, order.sizes)));
     for bytes in texts.into_iter().chain([utf16, windows.clone()]) {
-        assert_eq!(parse(&bytes).orders, parse(EXPORT).orders, "{}", String::from_utf8_lossy(&bytes));
+        assert_eq!(list(parse(&bytes)), list(parse(EXPORT)), "{}", String::from_utf8_lossy(&bytes));
     }
     assert_note(&parse(windows), "Windows-1252");
     assert_note(&parse(american), "Left out 1 row with a total or a remark, first in line 7.");
