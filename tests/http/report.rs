@@ -121,4 +121,44 @@ async fn order_has_total_if_all_items_have_prices() {
     assert_eq!(order["total"], json!({ "amount": 500, "currency": "EUR" }));
     let order = kitchen.put("/v1/orders/b", json!({ "items": ["cola", "funghi"] })).await.expect(StatusCode::CREATED);
     assert_eq!(order["total"], Value::Null);
+    let dearer =
+        json!({ "kind": "side", "title": "Cola", "allergens": [], "price": { "amount": 300, "currency": "EUR" } });
+    kitchen.put("/v1/recipes/cola", dearer).await.expect(StatusCode::OK);
+    assert_eq!(
+        kitchen.get("/v1/orders/a").await.expect(StatusCode::OK)["total"]["amount"],
+        500,
+        "a sale keeps its price"
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn filtered_lists_follow_each_change_of_status_page_by_page() {
+    let kitchen = Kitchen::open(1).await;
+    kitchen.members[&kitchen.leader().await].node.take_charge(1).await.unwrap();
+    kitchen
+        .put("/v1/recipes/cola", json!({ "kind": "side", "title": "Cola", "allergens": [] }))
+        .await
+        .expect(StatusCode::CREATED);
+    for id in ["a", "b", "c"] {
+        kitchen.put(&format!("/v1/orders/{id}"), json!({ "items": ["cola"] })).await.expect(StatusCode::CREATED);
+    }
+    kitchen.order("d").await;
+    kitchen.post("/v1/orders/d/cancellation", json!({})).await.expect(StatusCode::OK);
+    kitchen.post("/v1/orders/b/collection", json!({})).await.expect(StatusCode::OK);
+    for (query, expected) in [
+        ("ready", "ca"),
+        ("collected", "b"),
+        ("completed", "cba"),
+        ("completed&order=oldest", "abc"),
+        ("cancelled", "d"),
+        ("FAILED", ""),
+    ] {
+        let (mut ids, mut cursor) = (String::new(), Some(String::new()));
+        while let Some(after) = cursor {
+            let page = kitchen.get(&format!("/v1/orders?limit=1&status={query}{after}")).await.expect(StatusCode::OK);
+            ids.extend(page["items"].as_array().unwrap().iter().map(|order| order["id"].as_str().unwrap()));
+            cursor = page["next"].as_str().map(|next| format!("&cursor={next}"));
+        }
+        assert_eq!(ids, expected, "{query}");
+    }
 }

@@ -7,6 +7,7 @@ use jiff::civil::{Date, DateTime};
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
+use brigade_kitchen::Kitchen;
 use brigade_kitchen::hours::{OFFSETS_MAX, Offset, Zone};
 use brigade_kitchen::text::is_control;
 use brigade_web::Fault;
@@ -132,6 +133,17 @@ impl SiteConfig {
     pub(crate) fn describe_business_day(&self, zone: Zone) -> brigade_kitchen::BusinessDay {
         let start = self.to_calendar().day_start;
         brigade_kitchen::BusinessDay { zone, starts_minute: start.hour() as u16 * 60 + start.minute() as u16 }
+    }
+
+    /// Returns the business days as the kitchen has recorded them. They follow its opening hours.
+    pub(crate) fn read_calendar(&self, kitchen: &Kitchen) -> Calendar {
+        self.to_calendar().with_starts(kitchen.day_starts().cloned())
+    }
+
+    /// Returns the local time at which the kitchen's next business day begins, such as `03:00`.
+    pub(crate) fn describe_day_start(&self, kitchen: &Kitchen) -> String {
+        let minute = kitchen.day_starts().and_then(|starts| starts.find_minute(u64::MAX));
+        minute.map_or_else(|| self.day_starts_at.clone(), |minute| format!("{:02}:{:02}", minute / 60, minute % 60))
     }
 
     pub(crate) fn to_calendar(&self) -> Calendar {

@@ -22,6 +22,8 @@ use crate::http::state::Api;
 pub const NODE_HEADER: HeaderName = HeaderName::from_static("brigade-node");
 /// Header with the node ID of the leader, or `none` if the leader is unknown.
 pub const LEADER_HEADER: HeaderName = HeaderName::from_static("brigade-leader");
+/// Header with the kitchen's time zone, in which a client should show times.
+pub const ZONE_HEADER: HeaderName = HeaderName::from_static("brigade-time-zone");
 
 /// Request timeout. It must be longer than the time to forward a request to the leader and commit its entry. Streams and long polls have their own
 /// limits.
@@ -64,6 +66,9 @@ fn label(api: &Api, index: u64, response: &mut Response) {
     headers.entry(INDEX_HEADER).or_insert(HeaderValue::from(index));
     headers.entry(NODE_HEADER).or_insert(HeaderValue::from(api.node().node_id()));
     headers.entry(LEADER_HEADER).or_insert(leader);
+    if let Ok(zone) = HeaderValue::from_str(&api.sources().cluster.site.time_zone) {
+        headers.entry(ZONE_HEADER).or_insert(zone);
+    }
 }
 
 fn count(method: &Method, route: String, response: &Response, begun: Instant) {

@@ -105,8 +105,7 @@ impl Wanted {
 )]
 pub async fn list(State(api): State<Api>, Query(query): Query<AuditQuery>) -> Result<Answer<AuditPage>, Problem> {
     let limit = page_limit(query.limit, 50, PAGE_MAX)?;
-    let site = &api.sources().cluster.site;
-    let (from, to) = site.to_calendar().parse_period(query.from.as_deref(), query.to.as_deref())?;
+    let (from, to) = api.read_calendar().parse_period(query.from.as_deref(), query.to.as_deref())?;
     let (from, to) = (from.unwrap_or(0), to.unwrap_or(u64::MAX));
     let seen = api.read(query.consistency, |kitchen, _| kitchen.meta().audited).await?;
     api.wait_until_written(seen.index).await?;

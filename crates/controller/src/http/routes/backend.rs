@@ -94,8 +94,10 @@ pub async fn ask(
         let mut request = request::build_envelope(kitchen, now, RequestContent::Outcomes);
         request.report = Some(request::admit_standstill(report, kitchen, &replica));
         request.logs = logs;
+        request.days = request::list_past_days(kitchen);
         request
     });
+    asked.wall = Some(api.node().agreed_wall_ms());
     if let Some(recalled) = recalled {
         recalled.add_to(&mut asked);
     }

@@ -143,6 +143,11 @@ fn headers() -> Vec<Header> {
             authorized("Node ID of the leader, or `none`.", json!({ "type": "string", "pattern": "^([0-9]+|none)$" })),
         ),
         (
+            "brigade-time-zone",
+            |_, _| true,
+            authorized("The kitchen's time zone, such as `Europe/Rome`.", json!({ "type": "string" })),
+        ),
+        (
             "brigade-staleness-ms",
             |shape, status| shape.takes("query", "consistency") && status == 200,
             header(

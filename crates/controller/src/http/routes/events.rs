@@ -130,7 +130,7 @@ pub async fn events(
 ) -> Result<Response, Problem> {
     let after = last_event_id(&headers, "a log index")?.or(query.after);
     let after = after.unwrap_or_else(|| api.node().applied_index());
-    let period = api.sources().cluster.site.to_calendar().parse_period(query.from.as_deref(), query.to.as_deref())?;
+    let period = api.read_calendar().parse_period(query.from.as_deref(), query.to.as_deref())?;
     let filter = Filter::new(query.event.as_deref(), query.order.as_ref())?;
     let filter = filter.with_steps(query.order_number).of_device(query.device.as_ref()).within(period);
     let tail =

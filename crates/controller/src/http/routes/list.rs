@@ -6,11 +6,10 @@ use serde::Deserialize;
 use std::collections::BTreeMap;
 use utoipa::{IntoParams, ToSchema};
 
-use brigade_kitchen::order::{archive_number_key, number_of};
 use brigade_kitchen::{ArchivedOrder, Kitchen, Millis, Order, OrderId};
-use brigade_replica::ArchiveRow;
 use brigade_web::page_limit;
 
+use super::order_index::{Index, list_numbers};
 use crate::http::access::Caller;
 use crate::http::answer::Answer;
 use crate::http::extract::{Consistency, Query};
@@ -140,46 +139,26 @@ impl Page {
 
     fn closed(&self, api: &Api, caller: &Caller) -> Result<Found, Problem> {
         let mut found = Found { orders: BTreeMap::new(), scanned_upto: None };
-        let mut key = self.first_key();
-        for _ in 0..SCANNED_MAX / self.limit.max(100) {
-            let rows = self.rows(api, &key)?;
-            let Some(last) = rows.last().map(|(key, _)| key.clone()) else {
-                found.scanned_upto = None;
-                return Ok(found);
-            };
-            for (key, value) in rows {
-                let Some(number) = number_of(&key) else {
-                    // The scan has passed the last order key, so there are no more archived orders.
-                    found.scanned_upto = None;
-                    return Ok(found);
-                };
-                found.scanned_upto = Some(number);
-                found.add(api, caller, number, &value, self.filter)?;
+        let has_index = api.node().with_kitchen(Kitchen::has_status_index);
+        let indexes = Index::choose(self.filter, has_index);
+        let batch = (self.limit + 1).max(100);
+        let mut scanned = 0;
+        let mut cursor = self.cursor;
+        while scanned < SCANNED_MAX {
+            let rows = list_numbers(api, &indexes, cursor, self.direction == Direction::Newest, batch)?;
+            for (number, id) in &rows {
+                cursor = Some(*number);
+                found.add(api, caller, *number, id, self.filter)?;
                 if found.orders.len() > self.limit {
-                    return Ok(found);
+                    return Ok(Found { scanned_upto: cursor, ..found });
                 }
             }
-            key = last;
+            if rows.len() < batch {
+                return Ok(found);
+            }
+            scanned += batch;
         }
-        Ok(found)
-    }
-
-    /// Returns the archive key to start from (exclusive).
-    fn first_key(&self) -> Vec<u8> {
-        match (self.direction, self.cursor) {
-            (_, Some(cursor)) => archive_number_key(cursor),
-            (Direction::Newest, None) => b"n0".to_vec(),
-            (Direction::Oldest, None) => b"n/".to_vec(),
-        }
-    }
-
-    fn rows(&self, api: &Api, key: &[u8]) -> Result<Vec<ArchiveRow>, Problem> {
-        let limit = self.limit.max(100);
-        let rows = match self.direction {
-            Direction::Newest => api.node().archive_page_back(Some(key), limit),
-            Direction::Oldest => api.node().archive_page(Some(key), limit),
-        };
-        rows.map_err(Problem::storage)
+        Ok(Found { scanned_upto: cursor, ..found })
     }
 
     fn build_page(&self, found: Found) -> OrderPage {

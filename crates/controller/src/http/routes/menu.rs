@@ -46,7 +46,7 @@ pub async fn mark_sold_out(
     requester: Requester,
     Json(body): Json<SoldOutBody>,
 ) -> Result<Answer<MenuView>, Problem> {
-    let calendar = api.sources().cluster.site.to_calendar();
+    let calendar = api.read_calendar();
     let until_wall = body.until.map(|text| calendar.parse_moment(&text)).transpose();
     let until_wall = until_wall.map_err(|why| Problem::new(Kind::Invalid, format!("until: {why}")))?;
     let change = until_wall.map(|wall| format!("sold out until {}", rfc3339(wall))).unwrap_or_default();

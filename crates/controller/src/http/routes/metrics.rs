@@ -82,9 +82,14 @@ impl Page {
 
     fn add_kitchen(&mut self, kitchen: &Kitchen) {
         let meta = kitchen.meta();
-        let ends = ["ready", "cancelled", "failed", "returned"].into_iter().zip(meta.ended);
+        let ends = ["ready", "cancelled", "failed", "returned"].into_iter().zip(kitchen.count_endings());
         let ends = ends.map(|(end, count)| (labels(&[("status", end)]), count));
-        self.add("brigade_orders_total", "counter", "Closed orders, by final status.", ends);
+        self.add(
+            "brigade_orders_total",
+            "counter",
+            "Closed orders, by status. A ready order that is written off also counts as failed.",
+            ends,
+        );
         self.gauge("brigade_orders_open", "Open orders.", kitchen.active_orders().count() as u64);
         let is_closed = crate::headline::is_closed(kitchen, brigade_net::clock::wall_ms());
         self.gauge(

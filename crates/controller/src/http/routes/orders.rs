@@ -121,11 +121,12 @@ pub async fn place(
         Reply::Done | Reply::Unchanged | Reply::InCharge { .. } | Reply::Refused(_) => false,
     };
     let open = |order: &Order, kitchen: &Kitchen, now| {
-        OrderView::with_forecast(order, kitchen, now, api.0.forecasts.get(order, kitchen, now))
+        let view = OrderView::with_forecast(order, kitchen, now, api.0.forecasts.get(order, kitchen, now));
+        PricedOrder { order: view, total: kitchen.price_order(order) }
     };
-    let mut answer = api.find_order_on_replica(&id, open, |closed| api.describe_closed(closed)).await?;
+    let mut answer = api.find_order_on_replica(&id, open, |closed| api.price_closed(closed)).await?;
     answer.status = if created { StatusCode::CREATED } else { StatusCode::OK };
-    let mut response = answer.map(|order| api.add_total(order)).into_response();
+    let mut response = answer.into_response();
     if let Some(location) = brigade_web::locate_order(&method, id.as_str()) {
         response.headers_mut().insert(header::LOCATION, location);
     }
@@ -196,10 +197,10 @@ pub async fn show(
     Query(query): Query<Plain>,
 ) -> Result<Answer<PricedOrder>, Problem> {
     let open = |order: &Order, kitchen: &Kitchen, now| {
-        OrderView::with_forecast(order, kitchen, now, Forecast::compute(order, kitchen))
+        let view = OrderView::with_forecast(order, kitchen, now, Forecast::compute(order, kitchen));
+        PricedOrder { order: view, total: kitchen.price_order(order) }
     };
-    let found = api.find(&caller, query.consistency, &id, open, |closed| api.describe_closed(closed)).await?;
-    Ok(found.map(|order| api.add_total(order)))
+    api.find(&caller, query.consistency, &id, open, |closed| api.price_closed(closed)).await
 }
 
 /// `DELETE /v1/orders/{id}`: cancels an order.
@@ -324,8 +325,10 @@ impl Api {
         Err(problem.with("free_bytes", space.free_bytes).with("free_min_bytes", space.free_min_bytes))
     }
 
-    fn add_total(&self, order: OrderView) -> PricedOrder {
-        PricedOrder { total: self.node().with_kitchen(|kitchen| kitchen.price_items(&order.items)), order }
+    /// The caller must not hold the kitchen's lock.
+    fn price_closed(&self, closed: &ArchivedOrder) -> PricedOrder {
+        let total = self.node().with_kitchen(|kitchen| kitchen.price_order(&closed.order));
+        PricedOrder { order: self.describe_closed(closed), total }
     }
 
     /// Builds the view of a closed order. The caller must not hold the kitchen's lock.

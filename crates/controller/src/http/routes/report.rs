@@ -6,13 +6,14 @@ use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 
+use brigade_api::Language;
 use brigade_api::kitchen::replay::DayReplay;
 use brigade_api::kitchen::report::KitchenReport;
 use brigade_net::clock::wall_ms;
-use brigade_report::{Period, build_report, write_csv};
+use brigade_report::{Period, build_report, write_csv, write_workbook};
 
 use super::day_schemas::{Day, Week};
-use super::food_safety::{Format, accepted};
+use super::files::{FileFormat, attach_workbook};
 use crate::http::answer::Answer;
 use crate::http::extract::{Consistency, Query};
 use crate::http::problems::{Kind, Problem};
@@ -38,7 +39,11 @@ pub struct ReportQuery {
     /// Response format. Default: CSV if the `Accept` header contains `text/csv`, otherwise JSON.
     #[serde(default)]
     #[param(inline)]
-    format: Option<Format>,
+    format: Option<FileFormat>,
+    /// For a workbook, the language of its headings. Default: `en`.
+    #[serde(default)]
+    #[param(inline)]
+    language: Language,
     /// For CSV, the only table to return. Default: all tables, each after its name.
     #[serde(default)]
     #[param(value_type = Option<Table>, inline)]
@@ -78,14 +83,14 @@ pub struct DayQuery {
 
 impl DayQuery {
     pub fn to_period(&self, api: &Api) -> Result<Period, Problem> {
-        let calendar = api.sources().cluster.site.to_calendar();
+        let calendar = api.read_calendar();
         Ok(Period::ending_with(self.day.as_deref().unwrap_or("today"), 1, calendar, wall_ms())?)
     }
 }
 
 impl ReportQuery {
     fn to_period(&self, api: &Api) -> Result<Period, Problem> {
-        let (calendar, now) = (api.sources().cluster.site.to_calendar(), wall_ms());
+        let (calendar, now) = (api.read_calendar(), wall_ms());
         match (&self.week, &self.day, self.days) {
             (None, day, days) => {
                 Ok(Period::ending_with(day.as_deref().unwrap_or("today"), days.unwrap_or(1), calendar, now)?)
@@ -110,8 +115,9 @@ impl ReportQuery {
     responses(
         (
             status = 200,
-            description = "The report as JSON or as a CSV file.",
-            content((KitchenReport = "application/json"), (String = "text/csv")),
+            description = "The report as JSON, as a CSV file or as a workbook.",
+            content((KitchenReport = "application/json"), (String = "text/csv"),
+                (String = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet")),
         ),
     ),
     extensions(("x-problems" = json!([Kind::Storage, Kind::TimeLimit]))),
@@ -123,7 +129,11 @@ pub async fn show(
 ) -> Result<Response, Problem> {
     let period = query.to_period(&api)?;
     let report = api.read_past(query.consistency, move |source| build_report(source, &period)).await?;
-    if query.format.unwrap_or_else(|| accepted(&headers)) == Format::Json && query.table.is_none() {
+    let format = query.format.unwrap_or_else(|| FileFormat::accepted(&headers));
+    if format == FileFormat::Xlsx {
+        return Ok(attach_workbook("report", write_workbook(&report.body, query.language)));
+    }
+    if format == FileFormat::Json && query.table.is_none() {
         return Ok(report.into_response());
     }
     Ok(([(header::CONTENT_TYPE, "text/csv; charset=utf-8")], write_csv(&report.body, query.table.as_deref())?)

@@ -12,6 +12,7 @@ use brigade_api::kitchen::replay::DayReplay;
 use brigade_kitchen::Kitchen;
 use brigade_replica::{ArchiveRow, RaftNode};
 use brigade_report::{Error, Period, Replay, Source};
+use brigade_web::calendar::Calendar;
 
 use super::Api;
 use crate::http::answer::Answer;
@@ -46,6 +47,11 @@ impl Default for Past {
 }
 
 impl Api {
+    /// Returns the kitchen's business days. The caller must not hold the kitchen's lock.
+    pub(in crate::http) fn read_calendar(&self) -> Calendar {
+        self.node().with_kitchen(|kitchen| self.sources().cluster.site.read_calendar(kitchen))
+    }
+
     /// Runs `read` on a thread that may block, once the archive has everything that the consistency requires.
     pub(in crate::http) async fn read_past<T: Send + 'static>(
         &self,

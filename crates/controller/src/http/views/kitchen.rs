@@ -104,7 +104,7 @@ impl KitchenView {
             kitchen: info.kitchen.clone(),
             title: info.site.title.as_ref().unwrap_or(&info.kitchen).clone(),
             time_zone: info.site.time_zone.clone(),
-            day_starts_at: info.site.day_starts_at.clone(),
+            day_starts_at: info.site.describe_day_start(kitchen),
             demo_url: info.site.demo_url.clone(),
             cluster_id: meta.cluster.id.map(String::from),
             status: status.text(),
@@ -148,7 +148,7 @@ impl KitchenView {
 impl StatisticsView {
     pub fn of(kitchen: &Kitchen) -> Self {
         let meta = kitchen.meta();
-        let [ready, cancelled, failed, returned] = meta.ended;
+        let [ready, cancelled, failed, returned] = kitchen.count_endings();
         Self {
             orders_open: kitchen.active_orders().count(),
             orders_ended: EndedView { ready, cancelled, failed, returned },

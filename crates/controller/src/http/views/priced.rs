@@ -13,7 +13,7 @@ use super::quote::QuoteView;
 pub(in crate::http) struct PricedOrder {
     #[serde(flatten)]
     pub order: OrderView,
-    /// Total at the menu's present prices. Omitted unless every item has a price in the same currency.
+    /// Total at the menu's prices when the items were ordered. Omitted unless every item has a price in the same currency.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub total: Option<Price>,
 }

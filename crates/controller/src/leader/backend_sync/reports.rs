@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use brigade_protocol::envelope::{PastDays, RequestEnvelope};
 use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest, OrderForecast, QuoteMs, Report};
 use brigade_protocol::overview::Overview;
 
@@ -37,11 +38,13 @@ pub(super) struct Reports {
 
 impl Reports {
     /// Adds a report or an update to the request, if one is due.
-    pub fn add_to(&mut self, request: &mut ExchangeRequest, shared: &Shared) {
+    pub fn add_to(&mut self, request: &mut RequestEnvelope, shared: &Shared) {
         let interval = if request.outcomes.is_empty() { COMPUTE_EVERY } else { COMPUTE_WITH_OUTCOMES };
         if self.computed_at.is_none_or(|at| at.elapsed() >= interval) {
             self.computed_at = Some(Instant::now());
-            self.offer(request, compute_report(shared));
+            let (report, days) = compute_report(shared);
+            self.offer(request, report);
+            request.days = days.filter(|_| request.report.is_some());
         }
     }
 
@@ -80,13 +83,13 @@ impl Reports {
     }
 }
 
-fn compute_report(shared: &Shared) -> Report {
+fn compute_report(shared: &Shared) -> (Report, Option<PastDays>) {
     let (now, replica) = (shared.node.now(), shared.replica_facts.lock().clone());
     shared.node.with_kitchen(|kitchen| {
         let headline = Headline::of(kitchen, now, replica.clone(), &shared.forecasts, &shared.options.site);
         let overview = Some(overview::describe_kitchen(kitchen, headline));
         let report = Report { overview, ..request::report_with_forecasts(kitchen, now, &shared.forecasts) };
-        request::admit_standstill(report, kitchen, &replica)
+        (request::admit_standstill(report, kitchen, &replica), request::list_past_days(kitchen))
     })
 }
 

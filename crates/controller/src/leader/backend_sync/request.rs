@@ -6,16 +6,17 @@ use crate::forecasts::{Forecast, Forecasts, find_step};
 use crate::headline::ReplicaFacts;
 use crate::leader::tenure::Shared;
 use brigade_kitchen::feed::{News as KitchenNews, Outcome as FeedOutcome};
+use brigade_kitchen::hours::DAY_MS;
 use brigade_kitchen::status::Capacity;
 use brigade_kitchen::{Kitchen, Order, OrderId, OrderStatus};
 use brigade_net::clock::wall_ms;
 use brigade_protocol::allergens::Allergy;
-use brigade_protocol::envelope::{OrderAllergy, RequestEnvelope};
+use brigade_protocol::envelope::{OrderAllergy, PastDays, RequestEnvelope};
 use brigade_protocol::exchange::{
     Booking, EXCHANGE_ITEMS_MAX, EXCHANGE_REVISION, ExchangeRequest, Held, ItemReport, News, OrderForecast, Outcome,
     Progress, Report, UpOf,
 };
-use brigade_protocol::statistics::{DAY_START_MINUTE, EARLIER_DISCARDS};
+use brigade_protocol::statistics::{DAY_START_MINUTE, EARLIER_DISCARDS, LatestDay};
 use brigade_protocol::{Id, Millis};
 
 /// Maximum total size of the outcomes in a request. The backend accepts up to 2 MiB, and a single outcome is at most about 64 KiB.
@@ -39,7 +40,9 @@ pub enum RequestContent {
 pub(super) fn build(shared: &Shared, what: RequestContent) -> RequestEnvelope {
     // Read the time before the state, so that the state is never older than the request's `as_of` timestamp.
     let now = shared.node.now();
-    shared.node.with_kitchen(|kitchen| build_envelope(kitchen, now, what))
+    let mut request = shared.node.with_kitchen(|kitchen| build_envelope(kitchen, now, what));
+    request.wall = Some(shared.node.agreed_wall_ms());
+    request
 }
 
 /// Like `of`, with the allergies. Every request repeats the allergens of the open orders, but decisions travel only with outcomes.
@@ -215,7 +218,7 @@ fn list_bookings(kitchen: &Kitchen) -> Option<Vec<Booking>> {
 
 fn statistics(kitchen: &Kitchen) -> BTreeMap<String, u64> {
     let meta = kitchen.meta();
-    let [ready, cancelled, failed, returned] = meta.ended;
+    let [ready, cancelled, failed, returned] = kitchen.count_endings();
     let counts = [
         ("orders_ready", ready),
         ("orders_cancelled", cancelled),
@@ -229,10 +232,33 @@ fn statistics(kitchen: &Kitchen) -> BTreeMap<String, u64> {
         ("outcomes_dropped", meta.backend.dropped),
         ("menu_revision", kitchen.menu_revision()),
     ];
-    let day_start = kitchen.business_day().map(|day| day.find_start_minute_utc(kitchen.wall()));
+    let day_start = match kitchen.day_starts() {
+        Some(_) => Some(kitchen.find_day_start(kitchen.find_day(kitchen.wall()) + 1) % DAY_MS / 60_000),
+        None => kitchen.business_day().map(|day| day.find_start_minute_utc(kitchen.wall())),
+    };
     let facts = [(DAY_START_MINUTE, day_start), (EARLIER_DISCARDS, kitchen.count_earlier_discards())];
     let facts = facts.into_iter().filter_map(|(name, value)| Some((name, value?)));
-    counts.into_iter().chain(facts).map(|(name, count)| (name.to_owned(), count)).collect()
+    let mut statistics = counts.into_iter().chain(facts).map(|(name, count)| (name.to_owned(), count)).collect();
+    if let Some(latest) = describe_latest_day(kitchen) {
+        latest.write(&mut statistics);
+    }
+    statistics
+}
+
+fn describe_latest_day(kitchen: &Kitchen) -> Option<LatestDay> {
+    let cover = kitchen.ledger_cover()?;
+    let mut latest = LatestDay::default();
+    latest.day = kitchen.find_day(kitchen.wall());
+    latest.end_wall = kitchen.find_day_start(latest.day + 1);
+    latest.figures = kitchen.find_day_figures(latest.day);
+    latest.since_wall = cover.since_wall;
+    latest.corrections = cover.corrections;
+    Some(latest)
+}
+
+/// Returns the `days` that accompany a report of the same state.
+pub fn list_past_days(kitchen: &Kitchen) -> Option<PastDays> {
+    kitchen.ledger_cover().map(|_| kitchen.list_past_days())
 }
 
 #[cfg(test)]

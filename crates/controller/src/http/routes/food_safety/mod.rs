@@ -3,6 +3,7 @@
 //! Records are returned exactly as the kitchen wrote them, so clients can verify the hash chain independently
 //! (docs/operate/food-safety.md).
 
+mod facts;
 pub mod production;
 mod reader;
 
@@ -17,6 +18,7 @@ use utoipa::{IntoParams, ToSchema};
 use brigade_kitchen::food_safety::{COLUMNS, Chain, text};
 use brigade_kitchen::formula::unescape_cell;
 
+use super::files::FileFormat;
 use crate::http::answer::INDEX_HEADER;
 use crate::http::extract::{Consistency, Query};
 use crate::http::problems::{Kind, Problem};
@@ -52,7 +54,11 @@ pub struct FoodQuery {
     /// Response format. Default: CSV if the `Accept` header contains `text/csv`, otherwise JSON.
     #[serde(default)]
     #[param(inline)]
-    format: Option<Format>,
+    format: Option<FileFormat>,
+    /// For a workbook, the language of its headings. Default: `en`.
+    #[serde(default)]
+    #[param(inline)]
+    language: brigade_api::Language,
     /// Whether the response must be up to date. Default: `linearizable`.
     #[serde(default)]
     #[param(inline)]
@@ -88,19 +94,19 @@ struct Range {
     responses(
         (
             status = 200,
-            description = "A page of records as JSON, or all requested records as a CSV file.",
-            content((FoodPage = "application/json"), (String = "text/csv")),
+            description = "A page of records as JSON, or all requested records as a CSV file or a workbook.",
+            content((FoodPage = "application/json"), (String = "text/csv"),
+                (String = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet")),
         ),
     ),
-    extensions(("x-problems" = json!([Kind::Storage]))),
+    extensions(("x-problems" = json!([Kind::Storage, Kind::TimeLimit]))),
 )]
 pub async fn list(
     State(api): State<Api>,
     headers: HeaderMap,
     Query(query): Query<FoodQuery>,
 ) -> Result<Response, Problem> {
-    let site = &api.sources().cluster.site;
-    let (from, to) = site.to_calendar().parse_period(query.from.as_deref(), query.to.as_deref())?;
+    let (from, to) = api.read_calendar().parse_period(query.from.as_deref(), query.to.as_deref())?;
     let chain = api.read(query.consistency, |kitchen, _| kitchen.meta().food.clone()).await?;
     api.wait_until_written(chain.index).await?;
     let reader = Reader::new(&api);
@@ -108,12 +114,18 @@ pub async fn list(
     if query.limit == Some(0) {
         return Err(Problem::new(Kind::BadQuery, "limit must be at least 1"));
     }
-    if query.format.unwrap_or_else(|| accepted(&headers)) == Format::Csv {
+    let format = query.format.unwrap_or_else(|| FileFormat::accepted(&headers));
+    if format == FileFormat::Xlsx {
+        return facts::write_workbook(&api, range, query.limit, query.language).await;
+    }
+    if format == FileFormat::Csv {
         let file = file(reader, range, query.limit.unwrap_or(usize::MAX));
         return Ok(([(INDEX_HEADER, HeaderValue::from(chain.index))], file).into_response());
     }
     let records = reader.page(range, query.limit.unwrap_or(50).min(PAGE_MAX)).await?;
-    Ok(chain.map(|chain| page(&records, range, &chain)).into_response())
+    let mut found = page(&records, range, &chain.body);
+    found.items = facts::add_facts(&api, found.items).await?;
+    Ok(chain.map(|_| found).into_response())
 }
 
 pub(super) fn accepted(headers: &HeaderMap) -> Format {

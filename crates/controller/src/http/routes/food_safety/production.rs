@@ -1,4 +1,7 @@
 //! Counts packed and discarded pizzas by time, recipe or device. The counts come from the food-safety records, so all replicas agree.
+//!
+//! They follow the report's definitions. A packed pizza counts when its order is first closed, unless it is discarded later. A discarded
+//! pizza counts when it is discarded.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,6 +15,7 @@ use brigade_api::kitchen::production::{Production, ProductionRow};
 use brigade_kitchen::food_safety::{COLUMNS, text};
 use brigade_kitchen::formula::{escape_cell, unescape_cell};
 use brigade_net::clock::wall_ms;
+use brigade_web::calendar::Calendar;
 use brigade_web::timestamp::Moment;
 use brigade_web::{parse_rfc3339, rfc3339};
 
@@ -20,10 +24,11 @@ use super::{Format, PAGE_MAX, Range, accepted};
 use crate::http::extract::{Consistency, Query};
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
-use crate::site::SiteConfig;
 
 /// Maximum number of records per request: about six months' worth for a busy kitchen.
 const RECORDS_MAX: u64 = 200_000;
+/// The records of a week before and after the period are read too, because an order can be closed twice.
+const MARGIN_MS: u64 = 7 * 86_400_000;
 const QUARTER_HOUR_MS: u64 = 900_000;
 const DEVICE_COLUMNS: [&str; 5] = ["prep_device", "load_device", "oven", "unload_device", "finish_device"];
 
@@ -36,11 +41,11 @@ pub struct ProductionQuery {
     #[serde(default)]
     #[param(inline)]
     by: Grouping,
-    /// Count only orders closed at or after this time. A date without a time means the start of that business day. Default: yesterday.
+    /// Count only pizzas at or after this time. A date without a time means the start of that business day. Default: yesterday.
     #[serde(default)]
     #[param(value_type = Option<Moment>, inline)]
     from: Option<String>,
-    /// Count only orders closed before this time. A date without a time means the start of that business day.
+    /// Count only pizzas before this time. A date without a time means the start of that business day.
     #[serde(default)]
     #[param(value_type = Option<Moment>, inline)]
     to: Option<String>,
@@ -89,58 +94,94 @@ pub async fn show(
     headers: HeaderMap,
     Query(query): Query<ProductionQuery>,
 ) -> Result<Response, Problem> {
-    let site = &api.sources().cluster.site;
-    let today = site.find_business_day(wall_ms());
-    let yesterday = today.yesterday().ok().and_then(|date| site.find_day_start(date).ok());
-    let (from, to) = site.to_calendar().parse_period(query.from.as_deref(), query.to.as_deref())?;
+    let calendar = api.read_calendar();
+    let today = calendar.find_day(wall_ms());
+    let (from, to) = calendar.parse_period(query.from.as_deref(), query.to.as_deref())?;
+    let from = from.unwrap_or_else(|| calendar.find_day_start(today.yesterday().unwrap_or(today)));
     let records = api.read(query.consistency, |kitchen, _| kitchen.meta().food.records).await?;
     api.wait_until_written(records.index).await?;
-    let range = Reader::new(&api).range(from.or(yesterday), to, None, records.body).await?;
-    let items: Vec<_> = count(&api, range, query.by).await?.into_values().collect();
+    let pizzas = read_pizzas(&api, from, to, records.body, query.by).await?;
+    let items: Vec<_> = pizzas.count(from..to.unwrap_or(u64::MAX), query.by, &calendar).into_values().collect();
     if query.format.unwrap_or_else(|| accepted(&headers)) == Format::Csv {
         return Ok(
             ([(header::CONTENT_TYPE, "text/csv; charset=utf-8; header=present")], to_csv(&items)).into_response()
         );
     }
-    let today_starts_at = rfc3339(site.find_day_start(today).unwrap_or_default());
+    let today_starts_at = rfc3339(calendar.find_day_start(today));
     Ok(records.map(|_| Production { today_starts_at, items }).into_response())
 }
 
-async fn count(api: &Api, mut range: Range, by: Grouping) -> Result<Totals, Problem> {
-    if range.last.saturating_sub(range.after) > RECORDS_MAX {
+async fn read_pizzas(api: &Api, from: u64, to: Option<u64>, records: u64, by: Grouping) -> Result<Pizzas, Problem> {
+    let reader = Reader::new(api);
+    let Range { after, last } = reader.range(Some(from), to, None, records).await?;
+    if last.saturating_sub(after) > RECORDS_MAX {
         let detail = format!("the period has more than {RECORDS_MAX} pizzas: choose a shorter one with from and to");
         return Err(Problem::new(Kind::BadQuery, detail));
     }
-    let (reader, mut totals) = (Reader::new(api), Totals::new());
+    let wider = (from.saturating_sub(MARGIN_MS), to.map(|to| to.saturating_add(MARGIN_MS)));
+    let mut range = reader.range(Some(wider.0), wider.1, None, records).await?;
+    let mut pizzas = Pizzas::default();
     loop {
         let records = reader.page(range, PAGE_MAX).await?;
-        let Some(last) = records.last() else { return Ok(totals) };
+        let Some(last) = records.last() else { return Ok(pizzas) };
         range.after = last.number;
-        records.iter().for_each(|record| add(&mut totals, &record.line, by, &api.sources().cluster.site));
+        records.iter().for_each(|record| pizzas.add(&record.line, by));
     }
 }
 
-fn add(totals: &mut Totals, line: &str, by: Grouping, site: &SiteConfig) {
-    let fields = text::fields(line).unwrap_or_default();
-    let field = |name| {
-        COLUMNS.iter().zip(&fields).find(|(column, _)| **column == name).map_or("", |(_, text)| unescape_cell(text))
-    };
-    if matches!(field("ended"), "CLEANED" | "HANDED_OUT") {
-        return;
+/// The last record of each pizza.
+#[derive(Default)]
+struct Pizzas {
+    by_id: BTreeMap<String, Pizza>,
+    first_closings: BTreeMap<String, u64>,
+}
+
+struct Pizza {
+    wall: u64,
+    is_packed: bool,
+    is_burnt: bool,
+    /// Its recipe or its devices, if the pizzas are grouped by those.
+    names: BTreeSet<String>,
+}
+
+impl Pizzas {
+    fn add(&mut self, line: &str, by: Grouping) {
+        let fields = text::fields(line).unwrap_or_default();
+        let field = |name| {
+            COLUMNS.iter().zip(&fields).find(|(column, _)| **column == name).map_or("", |(_, text)| unescape_cell(text))
+        };
+        if matches!(field("ended"), "CLEANED" | "HANDED_OUT") {
+            return;
+        }
+        let recorded_wall = parse_rfc3339(field("recorded_at")).unwrap_or_default();
+        let closed_wall = *self.first_closings.entry(field("order").to_owned()).or_insert(recorded_wall);
+        let is_packed = field("ended") == "PACKED";
+        let wall = if is_packed { closed_wall } else { parse_rfc3339(field("ended_at")).unwrap_or(recorded_wall) };
+        let names = match by {
+            Grouping::Day | Grouping::QuarterHour => [String::new()].into(),
+            Grouping::Recipe => [field("recipe").to_owned()].into(),
+            Grouping::Device => {
+                DEVICE_COLUMNS.map(field).into_iter().filter(|id| !id.is_empty()).map(From::from).collect()
+            }
+        };
+        self.by_id
+            .insert(field("pizza").to_owned(), Pizza { wall, is_packed, is_burnt: field("reason") == "BURNT", names });
     }
-    let wall = parse_rfc3339(field("recorded_at")).unwrap_or_default();
-    let groups: BTreeSet<String> = match by {
-        Grouping::Day => [String::new()].into(),
-        Grouping::QuarterHour => [rfc3339(wall - wall % QUARTER_HOUR_MS)].into(),
-        Grouping::Recipe => [field("recipe").to_owned()].into(),
-        Grouping::Device => DEVICE_COLUMNS.map(field).into_iter().filter(|id| !id.is_empty()).map(From::from).collect(),
-    };
-    let day = site.find_business_day(wall).to_string();
-    for group in groups {
-        let new = || ProductionRow { day: day.clone(), group: group.clone(), ..ProductionRow::default() };
-        let row = totals.entry((day.clone(), group.clone())).or_insert_with(new);
-        *(if field("ended") == "PACKED" { &mut row.packed } else { &mut row.discarded }) += 1;
-        row.burnt += u64::from(field("reason") == "BURNT");
+
+    fn count(&self, period: std::ops::Range<u64>, by: Grouping, calendar: &Calendar) -> Totals {
+        let mut totals = Totals::new();
+        for pizza in self.by_id.values().filter(|pizza| period.contains(&pizza.wall)) {
+            let day = calendar.find_day(pizza.wall).to_string();
+            for name in &pizza.names {
+                let quarter = || rfc3339(pizza.wall - pizza.wall % QUARTER_HOUR_MS);
+                let group = if by == Grouping::QuarterHour { quarter() } else { name.clone() };
+                let new = || ProductionRow { day: day.clone(), group: group.clone(), ..ProductionRow::default() };
+                let row = totals.entry((day.clone(), group.clone())).or_insert_with(new);
+                *(if pizza.is_packed { &mut row.packed } else { &mut row.discarded }) += 1;
+                row.burnt += u64::from(pizza.is_burnt);
+            }
+        }
+        totals
     }
 }
 
@@ -156,17 +197,21 @@ mod tests {
     use super::*;
 
     fn count_as_csv(by: Grouping) -> String {
-        let site =
-            SiteConfig { time_zone: "America/Chicago".into(), day_starts_at: "04:00".into(), ..Default::default() };
-        let mut totals = Totals::new();
-        // The first two times are 03:59 and 04:00 local time, just before and exactly at the start of the business day.
-        for (time, ended, reason) in [("08:59", "PACKED", ""), ("09:00", "PACKED", ""), ("09:14", "DISCARDED", "BURNT")]
-        {
+        let mut pizzas = Pizzas::default();
+        // 08:59 and 09:00 are just before and exactly at the start of the business day. The last pizza is packed, and then written off.
+        for (pizza, time, ended, reason) in [
+            ("1", "08:59", "PACKED", ""),
+            ("4", "08:59", "PACKED", ""),
+            ("2", "09:00", "PACKED", ""),
+            ("4", "09:14", "DISCARDED", "BURNT"),
+        ] {
             let at = format!("2026-07-04T{time}:00.000Z");
             let known = [("recorded_at", &*at), ("ended", ended), ("reason", reason), ("recipe", "funghi")];
-            let known = BTreeMap::from_iter(known.into_iter().chain([("prep_device", "r1"), ("load_device", "r1")]));
-            add(&mut totals, &text::csv(COLUMNS.map(|name| known.get(name).copied().unwrap_or(""))), by, &site);
+            let more = [("prep_device", "r1"), ("load_device", "r1"), ("order", pizza), ("pizza", pizza)];
+            let known = BTreeMap::from_iter(known.into_iter().chain(more));
+            pizzas.add(&text::csv(COLUMNS.map(|name| known.get(name).copied().unwrap_or(""))), by);
         }
+        let totals = pizzas.count(0..u64::MAX, by, &Calendar::new("America/Chicago", "04:00").unwrap());
         to_csv(&totals.into_values().collect::<Vec<_>>()).split_whitespace().skip(1).collect::<Vec<_>>().join(" ")
     }
 
