@@ -15,7 +15,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 150] = [
+const COMMANDS: [&str; 151] = [
     "",
     "controller",
     "backend",
@@ -106,6 +106,7 @@ const COMMANDS: [&str; 150] = [
     "ctl food-safety",
     "ctl food-safety export",
     "ctl food-safety verify",
+    "ctl food-safety workbook",
     "ctl events",
     "ctl drain",
     "ctl undrain",
@@ -272,19 +273,21 @@ fn exit_code_distinguishes_refusal_usage_error_and_unreachable_api() {
 }
 
 #[test]
-fn times_are_local_in_tables_and_utc_in_json() {
-    let kitchen = Kitchen::open();
+fn times_are_the_kitchens_in_tables_and_utc_in_json() {
+    let kitchen = Kitchen::open_with(|node| node.more += "[site]\ntime_zone = \"Asia/Tokyo\"\n");
     let show = |words: &[&str]| {
         let mut command = brigade(&[&["ctl", "--api", &kitchen.api(), "menu"], words].concat());
-        command.env("TZ", "Asia/Tokyo");
-        run(command).stdout
+        command.env("TZ", "America/Chicago");
+        run(command)
     };
     let day = brigade::web::rfc3339(brigade::clock::wall_ms() + 3 * 86_400_000)[..10].to_owned();
     let until = format!("{day}T10:04:00.000Z");
     // A new kitchen may reject this command until it has raised its rules version.
-    let mark = || show(&["sold-out", "recipe", "funghi", "--until", &until, "--json"]);
+    let mark = || show(&["sold-out", "recipe", "funghi", "--until", &until, "--json"]).stdout;
     wait_for("the end time to appear in the JSON output", || mark().contains(&until).then_some(()));
-    assert!(show(&[]).contains(&format!("until {day}T19:04 ")), "{}", show(&[]));
+    let shown = show(&[]);
+    assert!(shown.stdout.contains(&format!("until {day}T19:04 ")), "{}", shown.stdout);
+    assert!(shown.stderr.contains("Times are in Asia/Tokyo"), "{}", shown.stderr);
 }
 
 #[test]

@@ -63,3 +63,21 @@ fn line_that_cannot_make_a_pizza_is_refused_with_the_reason() {
         }
     }
 }
+
+#[test]
+fn report_on_day_of_export_has_its_hours_and_prices() {
+    let dir = tempfile::tempdir().unwrap();
+    let (orders, workbook) = (dir.path().join("orders.csv"), dir.path().join("day.xlsx"));
+    let rows = "Order;Time;Item;Qty;Gross Sales\n1;2026-06-26 19:00;Funghi;1;10,00 €\n\
+                2;2026-07-03 18:10;Funghi;2;21,01 €\n2;2026-07-03 18:10;Funghi;1;8,50 €\n3;2026-07-03 23:59;Funghi;1;n/a\n";
+    std::fs::write(&orders, rows).unwrap();
+    let [orders, file] = [&orders, &workbook].map(|path| path.to_str().unwrap());
+    let ended = run(brigade(&["simulate", "--report", "--line", "1/1/1", "--orders", orders, "--xlsx", file]));
+    assert_eq!(ended.code(), 0, "{}", ended.stderr);
+    let lead = "2 orders became ready, worth 29.51 EUR.\nA week earlier, it was 1 order, worth 10.00 EUR.\n";
+    assert!(ended.stdout.starts_with(lead), "{}", ended.stdout);
+    for part in ["2026-07-03T18:00", "2026-07-04T00:00", "without 1 item that had no price"] {
+        assert!(ended.stdout.contains(part), "{part}: {}", ended.stdout);
+    }
+    assert!(ended.stderr.contains("such as \"n/a\"") && brigade_menu::is_workbook(&std::fs::read(workbook).unwrap()));
+}

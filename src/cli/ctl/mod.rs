@@ -40,7 +40,7 @@ mod order_changes;
 mod order_names;
 mod orders;
 mod recipes;
-mod report;
+pub(super) mod report;
 mod said;
 mod spreadsheet;
 mod spreadsheet_reading;
@@ -55,6 +55,7 @@ mod top;
 mod typed_hours;
 mod upgrade;
 mod webhooks;
+mod zone;
 
 pub(super) use confirm::Confirm;
 pub(super) use enrol::{passwords::Passwords, rules::rules as broker_rules};
@@ -213,6 +214,12 @@ pub async fn run(command: Command) -> ExitCode {
 
 /// Runs the command and writes its output to `out`. A closed pipe (`| head`) is not an error.
 pub async fn execute(command: Command, out: Out<'_>) -> Result<(), Failure> {
+    let (done, note) = zone::follow_kitchen(Box::pin(dispatch(command, out))).await;
+    note.into_iter().for_each(|note| eprintln!("{note}"));
+    done
+}
+
+async fn dispatch(command: Command, out: Out<'_>) -> Result<(), Failure> {
     let env = std::env::var("BRIGADE_API").ok();
     // The node's token is sent only to the node's own kitchen.
     let local = (command.api.is_empty() && env.is_none()).then(LocalNode::find).flatten();

@@ -1,4 +1,4 @@
-//! Formats times for display, in the local time zone. The output never contains a space, so that `awk` can still split table rows into
+//! Formats times for display, in the kitchen's time zone. The output never contains a space, so that `awk` can still split table rows into
 //! columns.
 
 use jiff::Timestamp;
@@ -15,10 +15,10 @@ pub fn time<'a>(at: impl Into<Option<&'a String>>) -> String {
 
 /// Formats milliseconds since 1970 as `19:04:31` for today, and as `2026-07-28T19:04` for other days.
 pub fn format_wall(at_ms: u64) -> String {
-    format_in(&TimeZone::system(), at_ms, wall_ms())
+    format_in(&super::zone::use_zone(), at_ms, wall_ms())
 }
 
-fn format_in(zone: &TimeZone, at_ms: u64, now_ms: u64) -> String {
+pub(super) fn format_in(zone: &TimeZone, at_ms: u64, now_ms: u64) -> String {
     let stamp = |ms: u64| i64::try_from(ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
     let [at, now] = [at_ms, now_ms].map(|ms| zone.to_datetime(stamp(ms).unwrap_or(Timestamp::MAX)));
     at.strftime(if at.date() == now.date() { "%H:%M:%S" } else { "%Y-%m-%dT%H:%M" }).to_string()

@@ -1,4 +1,4 @@
-//! Reads the times in arguments. A time without an offset is in this machine's time zone, like the times that `time` prints.
+//! Reads the times in arguments. A time without an offset is in this machine's time zone, and a note says so.
 
 use jiff::civil::{DateTime, Time};
 use jiff::tz::TimeZone;

@@ -50,6 +50,7 @@ pub fn serve(
         Allowed { hosts: add_localhost(&[socket.local_addr()?.to_string()]), origins: add_localhost(&site.apis()) };
     let router = Router::new()
         .route("/demo", get(show_counts))
+        .route("/demo/replayed", get(super::replayed_day::show_day))
         .route("/demo/kill-leader", post(kill_leader))
         .route("/demo/break-robot", post(break_robot))
         .merge(super::stage::build_routes())

@@ -50,6 +50,7 @@ pub struct Kitchen {
     /// The nodes that a visitor has struck.
     pub(super) outages: parking_lot::Mutex<BTreeMap<u64, Outage>>,
     pub(super) relays: Relays,
+    pub(super) replayed: parking_lot::Mutex<Option<super::replayed_day::ReplayedDay>>,
     pub(super) score: parking_lot::Mutex<Score>,
     /// The latest count for which the kitchen listed its orders.
     pub(super) counted: parking_lot::Mutex<Option<Tally>>,
@@ -97,6 +98,7 @@ impl Kitchen {
             relays,
             score: Default::default(),
             counted: Default::default(),
+            replayed: Default::default(),
             nodes: site.nodes().collect(),
             unloaders: site.devices()?.into_iter().filter(|it| it.can(Action::Unload)).map(|it| it.id).collect(),
             live: Mutex::default(),

@@ -16,6 +16,7 @@ mod nodes;
 mod pool;
 mod relay;
 mod replay;
+mod replayed_day;
 mod report;
 mod robots;
 mod score;
@@ -38,6 +39,7 @@ use crate::shutdown;
 
 use super::local::{Placed, Plan, Processes, Record, Site, wait_until_open};
 use super::simulate::order_file::ExportArgs;
+use super::simulate::priced_menu::parse_currency;
 use super::simulate::replay::{Day, parse_zone};
 use kitchen::Kitchen;
 use replay::Replay;
@@ -69,6 +71,9 @@ pub struct Args {
     /// Convert replayed times with a UTC offset to this time zone
     #[arg(long, value_name = "ZONE", requires = "replay", conflicts_with_all = GENERATED, value_parser = parse_zone)]
     time_zone: Option<TimeZone>,
+    /// Currency of the file's prices, such as EUR. [default: the menu's]
+    #[arg(long, value_name = "CODE", requires = "replay", conflicts_with_all = GENERATED, value_parser = parse_currency)]
+    currency: Option<String>,
     /// Speed-up factor relative to real time
     ///
     /// This speeds up device work and food deadlines, but not heartbeats, leases or elections.

@@ -1,29 +1,31 @@
 //! `--replay`: cooks one day from a file of orders. Each order is placed at its time, divided by the speed. Whenever all orders so far are
 //! closed, the day skips ahead to the next one.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use anyhow::{Context, Result};
+use jiff::civil::Date;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use super::kitchen::Kitchen;
+use super::replayed_day::ReplayedDay;
 use super::{Args, say};
 use crate::cli::local::{Client, Placed};
 use crate::cli::simulate::menu::Menu;
 use crate::cli::simulate::order_file::FileOrders;
+use crate::cli::simulate::priced_menu::PricedMenu;
 use crate::cli::simulate::replay::Day;
-use crate::kitchen::{Millis, Recipe, Settings};
-use crate::simulate::order_file::{Clock, Order, derive_id};
+use crate::clock::wall_ms;
+use crate::kitchen::{Item, Millis, Settings};
+use crate::simulate::order_file::{Clock, Order};
 use crate::simulate::time_of_day;
 
 pub struct Replay {
     orders: Vec<Order>,
-    /// Recipes that the day needs, with their original times.
-    recipes: Vec<Recipe>,
-    /// ID of each size, by its name in the file.
-    sizes: BTreeMap<String, String>,
+    /// The recipes have their original times.
+    menu: PricedMenu,
+    day: Option<Date>,
     speed: u64,
     has_times_of_day: bool,
     /// Number of orders that have been placed.
@@ -44,34 +46,24 @@ impl Replay {
         let chosen = day.map(|day| all.choose_day(day)).transpose()?.unwrap_or(all);
         chosen.list_notes().iter().for_each(|note| say(note));
         let orders = chosen.list_orders().to_vec();
-        let ordered: BTreeSet<_> = orders.iter().flat_map(|order| &order.arrival.items).collect();
-        let recipes = menu.iter().chain(&chosen.file.added).filter(|r| ordered.contains(&r.id)).cloned().collect();
-        let (sizes, has_times_of_day) = (name_sizes(&orders), chosen.file.clock != Clock::Elapsed);
-        Ok(Self { orders, recipes, sizes, speed: args.speed, has_times_of_day, placed: 0, anchor: None })
+        let menu = PricedMenu::build(&orders, &[menu, chosen.file.added.clone()].concat(), args.currency.as_deref())?;
+        let has_times_of_day = chosen.file.clock != Clock::Elapsed;
+        Ok(Self { orders, menu, day: chosen.day, speed: args.speed, has_times_of_day, placed: 0, anchor: None })
     }
 
     pub fn list_placed(&self) -> Vec<Placed> {
-        let list_items = |order: &Order| order.arrival.items.iter().map(ToString::to_string).collect();
-        self.orders
-            .iter()
-            .enumerate()
-            .map(|(n, order)| Placed { id: name_order(n), items: list_items(order) })
-            .collect()
+        let describe = |(n, items): (usize, &Vec<Item>)| Placed {
+            id: name_order(n),
+            items: items.iter().map(|item| item.recipe.to_string()).collect(),
+        };
+        self.menu.orders.iter().enumerate().map(describe).collect()
     }
 
-    /// Adds the day's recipes to the kitchen's menu, each with the sizes in which it is ordered.
+    /// Adds the day's recipes to the kitchen's menu, each with the sizes and prices of its orders.
     pub async fn put_recipes(&self, client: &Client) -> Result<()> {
-        for recipe in &self.recipes {
+        for recipe in &self.menu.recipes {
             let mut body = json!(recipe.sped_up(self.speed));
             body.as_object_mut().map(|fields| (fields.remove("id"), fields.remove("version")));
-            let pizzas = self.orders.iter().flat_map(|order| order.arrival.items.iter().zip(&order.sizes));
-            for (title, id) in
-                pizzas.filter(|(id, _)| **id == recipe.id).filter_map(|(_, size)| self.sizes.get_key_value(size))
-            {
-                if body["sizes"][id].is_null() {
-                    body["sizes"][id] = json!({ "title": title, "uses_pct": 100 });
-                }
-            }
             client.put(&format!("/v1/recipes/{}", recipe.id), &body).await?;
         }
         Ok(())
@@ -81,6 +73,12 @@ impl Replay {
     pub async fn place_due(&mut self, kitchen: &Kitchen, closed: usize) -> Result<()> {
         if let Some(next) = self.orders.get(self.placed).filter(|_| closed == self.placed) {
             self.anchor = Some((Instant::now(), next.arrival.at.max(self.read_clock())));
+            kitchen
+                .replayed
+                .lock()
+                .get_or_insert_with(|| self.describe_day())
+                .anchors
+                .push((wall_ms(), self.read_clock()));
         }
         while let Some(order) = self.orders.get(self.placed).filter(|order| order.arrival.at <= self.read_clock()) {
             let id = name_order(self.placed);
@@ -90,6 +88,12 @@ impl Replay {
             self.placed += 1;
         }
         Ok(())
+    }
+
+    fn describe_day(&self) -> ReplayedDay {
+        let price = |(n, items): (usize, &Vec<Item>)| Some((name_order(n), self.menu.price_order(items)?.amount));
+        let values = self.menu.orders.iter().enumerate().filter_map(price).collect();
+        ReplayedDay { day: self.day, speed: self.speed, anchors: Vec::new(), values }
     }
 
     /// Returns the time in the file that the replay has reached. The day begins with its first order.
@@ -106,13 +110,9 @@ impl Replay {
         if self.has_times_of_day { time_of_day::format(at) } else { format!("second {}", at / 1_000) }
     }
 
-    fn build_body(&self, Order { arrival, sizes }: &Order) -> Value {
-        let build_item = |(n, recipe)| match sizes.get(n).and_then(|size: &String| self.sizes.get(size)) {
-            Some(size) => json!({ "recipe": recipe, "size": size }),
-            None => json!(recipe),
-        };
+    fn build_body(&self, Order { arrival, .. }: &Order) -> Value {
         json!({
-            "items": arrival.items.iter().enumerate().map(build_item).collect::<Vec<_>>(),
+            "items": self.menu.orders[self.placed],
             "priority": arrival.priority,
             "promise_ms": (arrival.promise_ms.unwrap_or(Settings::default().promise_ms) / self.speed).max(1),
             "display_number": (self.placed + 1).to_string(),
@@ -122,15 +122,4 @@ impl Replay {
 
 fn name_order(n: usize) -> String {
     format!("demo-{n}")
-}
-
-fn name_sizes(orders: &[Order]) -> BTreeMap<String, String> {
-    let names: BTreeSet<&String> =
-        orders.iter().flat_map(|order| &order.sizes).filter(|size| !size.is_empty()).collect();
-    let mut sizes = BTreeMap::<String, String>::new();
-    for name in names {
-        let id = derive_id(name, |id| sizes.values().any(|taken| taken == id));
-        sizes.insert(name.clone(), id);
-    }
-    sizes
 }

@@ -171,7 +171,11 @@ impl Site {
             },
             backend: self.backend.clone(),
             incarnation: 1,
-            site: SiteConfig { demo_url: self.demo_url.clone(), ..SiteConfig::default() },
+            site: SiteConfig {
+                demo_url: self.demo_url.clone(),
+                time_zone: jiff::tz::TimeZone::system().iana_name().unwrap_or("UTC").to_owned(),
+                ..SiteConfig::default()
+            },
             rules_max: None,
             backup: None,
             raft: RaftConfig::default(),

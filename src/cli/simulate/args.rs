@@ -166,6 +166,20 @@ pub struct Args {
     /// The chart covers the first run, or its worst day. It shows what each device did, and when the orders were ready.
     #[arg(long, value_name = "FILE")]
     pub timeline: Option<PathBuf>,
+    /// Print the owner's report on one day of --orders [default: the busiest]
+    ///
+    /// It is the report of `brigade ctl report`, for the first --line, in that day's hours and with the file's prices.
+    #[arg(long, requires = "orders", conflicts_with_all = ["compare", "serve", "demand", "seeds", "svg", "timeline", "details", "price"])]
+    pub report: bool,
+    /// Also save the report as a workbook
+    #[arg(long, value_name = "FILE", requires = "report")]
+    pub xlsx: Option<PathBuf>,
+    /// Language of the workbook
+    #[arg(long, requires = "xlsx", value_parser = ["en", "de"])]
+    pub language: Option<String>,
+    /// Currency of the file's prices, such as EUR [default: the menu's]
+    #[arg(long, value_name = "CODE", requires = "report", value_parser = super::priced_menu::parse_currency)]
+    pub currency: Option<String>,
     /// Print the full table of results
     #[arg(long)]
     pub details: bool,

@@ -6,9 +6,11 @@
 mod answer;
 mod args;
 mod conveyor;
+mod day_report;
 pub(super) mod menu;
 pub(super) mod order_file;
 mod orders;
+pub(super) mod priced_menu;
 mod progress;
 mod reach;
 pub(super) mod replay;
@@ -49,6 +51,7 @@ pub async fn run(args: Args) -> ExitCode {
     };
     super::exit_code(match args.serve {
         Some(port) => serve::run(port, args, scenario).await,
+        None if args.report => day_report::print_report(&args, &scenario),
         None => simulate(&args, &scenario),
     })
 }

@@ -17,7 +17,7 @@ use super::replay::Day;
 pub struct ExportArgs {
     /// Name the columns of a CSV export, such as time=Clock,dish=Article
     ///
-    /// The roles are order, date, time, dish, size, quantity, category and status. Usual names are recognised without this option. An
+    /// The roles are order, date, time, dish, size, quantity, category, status, price and total. Usual names are recognised without this option. An
     /// empty name, as in "order=", leaves a role unused.
     #[arg(long, value_name = "ROLE=HEADER,...")]
     columns: Option<Columns>,

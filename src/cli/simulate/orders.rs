@@ -45,8 +45,9 @@ impl Orders {
             let mut options = args.export.to_options(args.time_zone.clone());
             options.sides = menu.list_sides();
             let all = FileOrders::load(path, &menu.recipes(None, args.seed), &options)?;
-            // The page shows one day at a time.
-            let day = args.day.or((args.serve.is_some() && all.count_days() > 0).then_some(Day::Busiest));
+            // The page and the report show one day at a time.
+            let day =
+                args.day.or(((args.serve.is_some() || args.report) && all.count_days() > 0).then_some(Day::Busiest));
             return Ok(Self::File(day.map(|day| all.choose_day(day)).transpose()?.unwrap_or(all)));
         }
         let kept_up = line.map_or(0.0, |line| limit_per_hour(&menu.adapt(menu.recipes(None, args.seed), line), line));

@@ -39,6 +39,20 @@ pub enum FoodSafety {
         #[arg(long)]
         out: Option<PathBuf>,
     },
+    /// Save a workbook in local time, with each pizza's number and allergens.
+    Workbook {
+        /// Output file, such as july.xlsx.
+        file: PathBuf,
+        /// Start at this business day or time: 2026-07-28 or 2026-07-28T12:34:56-06:00.
+        #[arg(long, value_parser = parse_limit)]
+        from: Option<String>,
+        /// End before this business day or time.
+        #[arg(long, value_parser = parse_limit)]
+        to: Option<String>,
+        /// Language of the workbook.
+        #[arg(long, value_parser = ["en", "de"])]
+        language: Option<String>,
+    },
     /// Verify that no records were changed, removed or added since the export.
     ///
     /// Only --live requires a connection to the kitchen.
@@ -66,6 +80,12 @@ pub async fn run(session: &Session, what: FoodSafety, out: Out<'_>) -> Result<()
             let records = export_to(session, from, to, &path).await?;
             let said = json!({ "records": records, "file": path.to_string_lossy() });
             session.print(out, &said, |_: &Value| format!("Exported {records} records to {}\n", path.display()))
+        }
+        FoodSafety::Workbook { file, from, to, language } => {
+            let named = [("from", from), ("to", to), ("language", language)].into_iter();
+            let query: String =
+                named.filter_map(|(name, value)| Some(format!("&{name}={}", escape(&value?)))).collect();
+            super::report::save_download(session, &format!("/v1/food-safety?format=xlsx{query}"), file, out).await
         }
         FoodSafety::Verify { file, live } => verify(session, &file, live, out).await,
     }

@@ -6,7 +6,7 @@ use brigade_api::kitchen::replay::{DayReplay, ReplayResult};
 
 use crate::cli::ctl::orders::escape;
 use crate::cli::ctl::table::table;
-use crate::cli::ctl::{Failure, Session, span, text};
+use crate::cli::ctl::{Failure, Session, text};
 
 /// Each request waits for some seconds, so the loop needs no pause.
 pub(super) async fn fetch(session: &Session, day: &str) -> Result<Value, Failure> {
@@ -20,7 +20,7 @@ pub(super) async fn fetch(session: &Session, day: &str) -> Result<Value, Failure
 
 pub(super) fn describe(replay: &DayReplay) -> String {
     let (Some(actual), Some(unchanged)) = (&replay.actual, &replay.unchanged) else {
-        return format!("\nWhat would have helped\n{}\n", text(&replay.text));
+        return format!("What would have helped\n{}\n", text(&replay.text));
     };
     let variants = replay.variants.iter().map(|variant| {
         let change = if variant.change > 0 { "one more like" } else { "without" };
@@ -31,7 +31,7 @@ pub(super) fn describe(replay: &DayReplay) -> String {
         format!("The unchanged replay's mean time differs from the real one by {:+.1}%.\n", permille as f64 / 10.0)
     });
     format!(
-        "\nWhat would have helped\n{}{deviation}",
+        "What would have helped\n{}{deviation}",
         table(["LINE", "LATE ORDERS", "MINUTES LATE", "MEAN TIME TO READY"], rows)
     )
 }
@@ -46,6 +46,6 @@ fn row(name: &str, result: &ReplayResult) -> [String; 4] {
         name.to_owned(),
         format!("{}{unfinished}", result.late_orders),
         result.late_ms.div_ceil(60_000).to_string(),
-        span(result.ready_mean_ms),
+        result.ready_mean_ms.map_or("-".to_owned(), brigade_report::format_duration),
     ]
 }

@@ -1,13 +1,19 @@
 //! Formats a report for the terminal.
 
-use brigade_api::kitchen::report::{DeviceFigures, KitchenReport, ReportVolume};
+use jiff::tz::TimeZone;
 
-use crate::cli::ctl::format::seconds;
+use brigade_api::kitchen::report::{DeviceFigures, KitchenReport, ReportVolume};
+use brigade_report::format_duration;
+
 use crate::cli::ctl::table::{pairs, table};
-use crate::cli::ctl::{span, text, time};
-use crate::kitchen::dish::count_minor_digits;
+use crate::cli::ctl::text;
+use crate::kitchen::prices::format_money;
+use crate::simulate::words::count;
+use crate::web::parse_rfc3339;
 
 const UNKNOWN: &str = "unknown";
+/// Devices that are less busy than this hold nothing up. assets/page/report/replay.js has the same limit.
+const BOTTLENECK_PERCENT: u64 = 70;
 
 pub(super) fn describe(report: &KitchenReport) -> String {
     let is_one_day = report.first_day == report.last_day;
@@ -21,7 +27,7 @@ pub(super) fn describe(report: &KitchenReport) -> String {
     });
     let mishaps = report.mishaps.iter().map(|it| {
         let order = it.daily_number.map_or_else(|| text(&it.order), text);
-        [time(&it.at), order, text(&it.dish), text(&it.reason), text(&it.device), text(&it.words)]
+        [format_time(report, &it.at), order, text(&it.dish), text(&it.reason), text(&it.device), text(&it.words)]
     });
     let findings: String = report.findings.iter().map(|finding| format!("! {}\n", text(&finding.text))).collect();
     let sections = [
@@ -46,7 +52,12 @@ pub(super) fn describe(report: &KitchenReport) -> String {
 
 fn describe_totals(report: &KitchenReport) -> String {
     let (totals, days) = (&report.totals, [&report.first_day, &report.last_day].map(text));
-    let unpriced = Some(totals.unpriced_items).filter(|count| *count > 0 && totals.value.is_some());
+    let others = report.other_currencies.iter();
+    let in_others: u64 = others.clone().map(|it| it.items).sum();
+    let others: String = others.map(|it| format!(" and {}", text(format_money(it.value, &it.currency)))).collect();
+    let is_limit = report.bottleneck.as_ref().is_none_or(|it| it.busy_percent >= BOTTLENECK_PERCENT);
+    let unpriced =
+        Some(totals.unpriced_items.saturating_sub(in_others)).filter(|count| *count > 0 && totals.value.is_some());
     let bottleneck = report
         .bottleneck
         .as_ref()
@@ -79,9 +90,11 @@ fn describe_totals(report: &KitchenReport) -> String {
         (
             "value",
             money(report, totals.value)
-                + &unpriced.map_or(String::new(), |count| format!(", without {count} items that had no price")),
+                + &others
+                + &unpriced
+                    .map_or(String::new(), |n| format!(", without {} that had no price", count(n as usize, "item"))),
         ),
-        ("late orders", format!("{}, by {} in total", totals.late_orders, span(totals.late_ms))),
+        ("late orders", format!("{}, by {} in total", totals.late_orders, format_duration(totals.late_ms))),
         (
             "lateness",
             format!(
@@ -90,8 +103,8 @@ fn describe_totals(report: &KitchenReport) -> String {
                 describe_lateness(totals.lateness_p90_ms)
             ),
         ),
-        ("time to ready", format!("mean {}", span(totals.ready_mean_ms))),
-        ("bottleneck", text(bottleneck)),
+        ("time to ready", format!("mean {}", format_known(totals.ready_mean_ms))),
+        (if is_limit { "bottleneck" } else { "busiest" }, text(bottleneck)),
     ]);
     lines
         + if report.is_complete {
@@ -102,20 +115,21 @@ fn describe_totals(report: &KitchenReport) -> String {
 }
 
 fn describe_lateness(late_ms: Option<i64>) -> String {
-    late_ms
-        .map_or("-".to_owned(), |ms| format!("{} {}", span(ms.unsigned_abs()), if ms > 0 { "late" } else { "early" }))
+    late_ms.map_or("-".to_owned(), |ms| {
+        format!("{} {}", format_duration(ms.unsigned_abs()), if ms > 0 { "late" } else { "early" })
+    })
 }
 
 fn describe_device(it: &DeviceFigures) -> [String; 7] {
-    let [waiting, down] = [it.waiting_ms, it.down_ms].map(|ms| ms.map_or(UNKNOWN.to_owned(), span));
+    let [waiting, down] = [it.waiting_ms, it.down_ms].map(|ms| ms.map_or(UNKNOWN.to_owned(), format_duration));
     let [failures, wasted] = [it.failures, it.wasted_pizzas].map(|count| count.map_or(UNKNOWN.to_owned(), text));
-    [text(&it.id), span(it.working_ms), waiting, down, text(it.steps), failures, wasted]
+    [text(&it.id), format_duration(it.working_ms), waiting, down, text(it.steps), failures, wasted]
 }
 
 fn list_step_times(device: &DeviceFigures) -> impl Iterator<Item = [String; 5]> {
     device.step_times.iter().map(|it| {
-        let earlier: Vec<String> = it.earlier_medians_ms.iter().copied().map(seconds).collect();
-        [text(&device.id), text(&it.step), text(it.count), seconds(Some(it.median_ms)), earlier.join(", ")]
+        let earlier: Vec<String> = it.earlier_medians_ms.iter().copied().map(format_known).collect();
+        [text(&device.id), text(&it.step), text(it.count), format_duration(it.median_ms), earlier.join(", ")]
     })
 }
 
@@ -124,8 +138,15 @@ fn describe_interruptions(report: &KitchenReport) -> String {
         return "Interruptions were not recorded before release 0.4.0.\n".to_owned();
     };
     let rows = interruptions.iter().map(|it| {
-        let late = format!("{} ({})", it.late_orders, span(it.late_ms));
-        [time(&it.at), seconds(it.duration_ms), text(it.orders), late, text(it.wasted_pizzas), text(&it.text)]
+        let late = format!("{} ({})", it.late_orders, format_duration(it.late_ms));
+        [
+            format_time(report, &it.at),
+            format_known(it.duration_ms),
+            text(it.orders),
+            late,
+            text(it.wasted_pizzas),
+            text(&it.text),
+        ]
     });
     section(["INTERRUPTION", "AT MOST", "OPEN ORDERS", "LATE", "WASTED", "WHAT"], rows)
 }
@@ -137,8 +158,17 @@ fn section<const N: usize>(head: [&str; N], rows: impl Iterator<Item = [String; 
 }
 
 fn money(report: &KitchenReport, amount: Option<u64>) -> String {
-    amount.zip(report.currency.as_ref()).map_or(UNKNOWN.to_owned(), |(amount, currency)| {
-        let digits = count_minor_digits(currency);
-        format!("{:.*} {}", digits as usize, amount as f64 / f64::from(10u32.pow(digits)), text(currency))
-    })
+    amount
+        .zip(report.currency.as_ref())
+        .map_or(UNKNOWN.to_owned(), |(amount, currency)| text(format_money(amount, currency)))
+}
+
+fn format_known(ms: Option<u64>) -> String {
+    ms.map_or("-".to_owned(), format_duration)
+}
+
+/// Formats a time with its date, in the zone of the report's hours.
+fn format_time(report: &KitchenReport, at: &str) -> String {
+    let zone = TimeZone::get(&report.time_zone).unwrap_or(TimeZone::UTC);
+    parse_rfc3339(at).map_or_else(|| text(at), |wall| crate::cli::ctl::time::format_in(&zone, wall, 0))
 }
