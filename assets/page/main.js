@@ -16,6 +16,7 @@ import { handleEntry, listeners, pump, startIndex, store } from "./store.js";
 import { t } from "./text.js";
 import { VIEWS, findView, listViews } from "./views.js";
 import { header } from "./words.js";
+import { followZone } from "./zone.js";
 
 const DRAW_MS = 100;
 /** The views for screens that stand in the kitchen all day. */
@@ -61,7 +62,13 @@ function drawTop(view) {
     h("button.notice", { key: "fault", title: fault, onclick: () => location.reload() }, t("page.fault.short"));
   fill(
     "head",
-    header(data.kitchen?.title ?? "Brigade", listViews(), view, [drawAlertState(), notice || false, linked(), who()]),
+    header(data.kitchen?.title ?? "Brigade", listViews(), view, [
+      followZone(data.kitchen?.time_zone),
+      drawAlertState(),
+      notice || false,
+      linked(),
+      who(),
+    ]),
   );
   drawHeadline(describeHeadline());
   fill("silence", [drawSilenceButton()]);

@@ -8,9 +8,19 @@ export const texts = await (await fetch(new URL(`../text/${language}.json`, impo
 /** Locale for numbers and dates. */
 export const locale = navigator.languages.find(tag => tag.startsWith(language)) ?? language;
 
-export const HOUR = new Intl.DateTimeFormat(locale, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
+/** The time zone in which the page shows times. Without a name, it is the browser's. */
+export const zone = { name: undefined };
 
-export const formatHour = time => HOUR.format(new Date(time));
+export const HOUR = { hour: "2-digit", minute: "2-digit", hourCycle: "h23" };
+const formats = new Map();
+
+/** Formats a time in the page's zone. `options` must be a constant. */
+export function formatInZone(time, options) {
+  if (!formats.has(options) || formats.get(options).name !== zone.name) formats.set(options, { name: zone.name, format: new Intl.DateTimeFormat(locale, { ...options, timeZone: zone.name }) });
+  return formats.get(options).format.format(new Date(time));
+}
+
+export const formatHour = time => formatInZone(time, HOUR);
 
 /** Returns a text with its placeholders filled in. If `values.count` is 1, a text with the suffix `.one` takes precedence, as does the wording that `values.variant` names. */
 export function t(key, values = {}) {

@@ -1,7 +1,7 @@
 // Formats times, prices and orders for people. A time of day is always "19:04", and a countdown is always "3:20".
 
 import { h } from "./dom.js";
-import { HOUR, locale, otherLanguage, t, translate } from "./text.js";
+import { HOUR, formatInZone, locale, otherLanguage, t, translate } from "./text.js";
 
 /** Formats a duration: "0:07", "3:20" or "1:02:05". A negative duration is shown as "0:00". */
 export function clock(ms) {
@@ -11,10 +11,10 @@ export function clock(ms) {
 
 export const minutes = ms => t("time.minutes", { count: Math.ceil(Math.abs(ms) / 60_000) });
 
-const DAY = new Intl.DateTimeFormat(locale, { ...HOUR.resolvedOptions(), weekday: "short", day: "numeric", month: "short" });
+const DAY = { ...HOUR, weekday: "short", day: "numeric", month: "short" };
 
 /** Formats a time of day, with the date if it is more than 12 hours away. */
-export const formatTime = time => (Math.abs(new Date(time) - Date.now()) < 43_200_000 ? HOUR : DAY).format(new Date(time));
+export const formatTime = time => formatInZone(time, Math.abs(new Date(time) - Date.now()) < 43_200_000 ? HOUR : DAY);
 
 const MINOR_DIGITS = { 0: "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF", 3: "BHD IQD JOD KWD LYD OMR TND", 4: "CLF UYW" };
 

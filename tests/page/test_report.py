@@ -3,6 +3,7 @@
 import csv
 import os
 import time
+import zipfile
 from unittest import mock
 
 import pytest
@@ -50,6 +51,7 @@ class TestDay:
         packed = kitchen.get("/v1/statistics")["pizzas_packed"]
         expect(page.locator("[data-figure=pizzas] b")).to_have_text(str(packed))
         expect(page.locator("[data-part=replay] tbody tr").nth(3)).to_be_visible()
+        expect(page.locator(".report-summary p")).to_have_count(2)
         inspect(page, f"report-{locale}", sizes=(TABLET, PHONE), is_whole=True)
 
     def test_week_links_to_its_days(self, kitchen, visit):
@@ -69,12 +71,26 @@ class TestDay:
     def test_files_are_one_button_each(self, kitchen, visit):
         page, totals = visit(kitchen, "report"), kitchen.get("/v1/report")["totals"]
         with page.expect_download() as download:
-            page.click("[data-part=inspector] button")
+            page.click("[data-part=inspector] [data-format=csv]")
         records = list(csv.DictReader(download.value.path().read_text(encoding="utf-8-sig").splitlines()))
         assert len(records) == totals["pizzas"] + totals["wasted_pizzas"]
         with page.expect_download() as download:
             page.get_by_role("button", name="Save as CSV").click()
         assert "slow,'=Calzone,1," in download.value.path().read_text(encoding="utf-8")
+        for name, text in [("Save as workbook", "=Calzone"), ("Save the workbook", "Allergens")]:
+            with page.expect_download() as download:
+                page.get_by_role("button", name=name).click()
+            with zipfile.ZipFile(download.value.path()) as workbook:
+                assert text in workbook.read("xl/sharedStrings.xml").decode()
+                assert not any(b"<f>" in workbook.read(part) for part in workbook.namelist())
+
+    def test_production_and_counters_agree_with_report(self, kitchen):
+        totals, [day] = kitchen.get("/v1/report")["totals"], kitchen.get("/v1/production")["items"]
+        counters = kitchen.get("/v1/statistics")
+        assert (totals["pizzas"], totals["wasted_pizzas"]) == (day["packed"], day["discarded"])
+        assert (totals["pizzas"], totals["wasted_pizzas"]) == (counters["pizzas_packed"], counters["pizzas_discarded"])
+        packed = [record for record in kitchen.get("/v1/food-safety")["items"] if record["ended"] == "PACKED"]
+        assert all(record["daily_number"] for record in packed) and any(record["allergens"] for record in packed)
 
     def test_checklist_ticks_itself(self, kitchen, visit):
         page = visit(kitchen, "setup")

@@ -11,6 +11,7 @@ import { explainFailure } from "../failure.js";
 import { t } from "../text.js";
 import { drawBand } from "../ticket.js";
 import { nameOrder } from "../words.js";
+import { fromLocal, toLocal } from "../zone.js";
 import { Guard } from "./guard.js";
 import { KeptLine } from "./kept.js";
 import { countItems, formatTotal, listConflicts } from "./line.js";
@@ -22,8 +23,7 @@ import { countItems, formatTotal, listConflicts } from "./line.js";
  * @param {string | number | null | undefined} time
  */
 function splitTime(time) {
-  const date = new Date(time ?? Date.now()),
-    local = new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString();
+  const local = toLocal(new Date(time ?? Date.now()).getTime());
   return { date: local.slice(0, 10), time: time ? local.slice(11, 16) : "" };
 }
 
@@ -145,7 +145,7 @@ export class Change {
       path = `/v1/orders/${order.id}`,
       items = this.lines.map(line => line.toItem());
     const isMoved = fields.time !== before.time || (Boolean(fields.time) && fields.date !== before.date),
-      readyAt = fields.time ? new Date(`${fields.date}T${fields.time}`) : null;
+      readyAt = fields.time ? fromLocal(fields.date, fields.time) : null;
     if (isMoved && readyAt && !(readyAt.getTime() > Date.now())) return t("counter.time_passed");
     const allergy = await this.guard.prepareFields(() => this.#listConflicts());
     if (!allergy) return t("problem.allergen-conflict");

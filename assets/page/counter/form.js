@@ -14,6 +14,7 @@ import { t } from "../text.js";
 import { drawAllergy, drawBand } from "../ticket.js";
 import { drawOrderId } from "../token.js";
 import { formatTime, nameOrder } from "../words.js";
+import { fromLocal, toLocal } from "../zone.js";
 import { Change } from "./change.js";
 import { Conflicts, estimateConflicts } from "./conflicts.js";
 import { DishList } from "./dishes.js";
@@ -186,7 +187,7 @@ class Counter {
       count = countItems(lines);
     const field = (/** @type {string} */ name, /** @type {object} */ more) =>
       h("label.field", { key: name }, t(`counter.${name}`), h("input", { name, autocomplete: "off", ...more }));
-    const today = new Date(Date.now() - new Date().getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
+    const today = toLocal(Date.now()).slice(0, 10);
     return h(
       "form.panel.basket",
       {
@@ -262,7 +263,7 @@ class Counter {
         new FormData(/** @type {HTMLFormElement} */ (event.target)),
       );
     const path = `/v1/orders/${draft.id}`,
-      readyAt = time ? new Date(`${date}T${time}`) : undefined;
+      readyAt = time ? fromLocal(date, time) : undefined;
     if (readyAt && !(readyAt.getTime() > Date.now())) {
       draft.fault = t("counter.time_passed");
       return this.changed();

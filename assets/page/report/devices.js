@@ -67,11 +67,8 @@ export function drawDevices({ devices }) {
 /** @param {KitchenReport} report */
 export function drawInterruptions(report) {
   const { interruptions } = report;
-  if (!interruptions?.length)
-    return drawPanel(
-      "interruptions",
-      h("p.soft", {}, t(interruptions ? "report.no_interruptions" : "report.not_recorded")),
-    );
+  if (!interruptions) return drawPanel("interruptions", h("p.soft", {}, t("report.not_recorded")));
+  if (interruptions.length === 0) return null;
   const describeLength = (/** @type {Interruption} */ { kind, duration_ms }) =>
     typeof duration_ms !== "number"
       ? ""

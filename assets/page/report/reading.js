@@ -2,6 +2,7 @@
 
 import { describeFailure } from "../dialog.js";
 import { ask, link } from "../link.js";
+import { askDemo } from "../stage/api.js";
 import { listeners } from "../store.js";
 import { request } from "../token.js";
 
@@ -59,7 +60,10 @@ const readStale = path => `${path}${path.includes("?") ? "&" : "?"}consistency=s
  * @param {string} path
  * @returns {Promise<any>}
  */
-export const read = async path => (await ask(readStale(path), /** @type {any} */ ({ limitMs: 20_000 }))).json;
+export const read = async path =>
+  path.startsWith("/demo/")
+    ? askDemo(path.slice("/demo".length), "GET")
+    : (await ask(readStale(path), /** @type {any} */ ({ limitMs: 20_000 }))).json;
 
 /**
  * Saves a response as a file. A plain link can't send the token.

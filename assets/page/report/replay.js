@@ -7,8 +7,8 @@ import { t } from "../text.js";
 import { drawPanel, drawShares, drawTable, formatDuration, formatShare, say } from "./format.js";
 import { Reading } from "./reading.js";
 
-/** A smaller gain in the time to ready is within the replay's error. */
-const GAIN_MIN = 0.1;
+/** Devices that are less busy than this hold nothing up. */
+const BOTTLENECK_PERCENT = 70;
 
 /**
  * A request waits for a running replay, so the next one can follow at once.
@@ -19,20 +19,26 @@ const reading = new Reading(replay => (replay.state === "running" ? 0 : Infinity
 export const forgetReplay = () => reading.forget();
 
 /** @param {KitchenReport} report */
-export function drawReplay({ first_day, last_day, bottleneck }) {
+export const readReplay = ({ first_day, last_day }) =>
+  first_day === last_day ? reading.get(`/v1/report/replay?day=${first_day}`) : null;
+
+/**
+ * @param {KitchenReport} report
+ * @param {DayReplay | null} replay
+ */
+export function drawReplay({ first_day, last_day, bottleneck }, replay) {
   const busiest =
     bottleneck &&
     h(
       "p",
       {},
-      t("report.bottleneck", {
+      t(bottleneck.busy_percent < BOTTLENECK_PERCENT ? "report.busiest" : "report.bottleneck", {
         ...bottleneck,
         devices: bottleneck.devices.join(", "),
         hour: bottleneck.hour.replace("T", " ").slice(first_day === last_day ? 11 : 0),
       }),
     );
   if (first_day !== last_day) return drawPanel("replay", busiest, h("p.soft", {}, t("replay.choose_day")));
-  const replay = reading.get(`/v1/report/replay?day=${first_day}`);
   if (replay?.actual && replay.unchanged)
     return drawPanel("replay", busiest, drawResults(replay, replay.actual, replay.unchanged));
   return drawPanel(
@@ -71,25 +77,7 @@ function drawResults({ variants, orders, deviation_permille }, actual, unchanged
     typeof deviation_permille === "number" &&
     ` ${t(deviation_permille < 0 ? "replay.faster" : "replay.slower", { share: formatShare(Math.abs(deviation_permille)) })}`;
   return [
-    h("p", {}, h("b", {}, conclude(variants, unchanged))),
     drawTable(["line", "#minutes_late", "#late", "#ready_mean"], rows.map(describe)),
     h("p.soft", {}, t("replay.method", { count: orders }), deviation),
   ];
-}
-
-/**
- * Names the added device that saves the most lateness or, on a punctual day, the most time.
- * @param {ReplayVariant[]} variants
- * @param {ReplayResult} unchanged
- */
-function conclude(variants, unchanged) {
-  const findMean = (/** @type {ReplayResult} */ result) => result.ready_mean_ms ?? 0;
-  const added = variants.filter(it => it.change > 0 && it.result.unfinished_orders <= unchanged.unfinished_orders);
-  const [best] = added.sort((a, b) => a.result.late_ms - b.result.late_ms || findMean(a.result) - findMean(b.result));
-  const savedMs = best ? unchanged.late_ms - best.result.late_ms : 0,
-    gainMs = best ? findMean(unchanged) - findMean(best.result) : 0;
-  if (savedMs >= 60_000) return t("replay.saves_lateness", { device: best.device, time: formatDuration(savedMs) });
-  return gainMs > GAIN_MIN * findMean(unchanged)
-    ? t("replay.saves_time", { device: best.device, time: formatDuration(gainMs) })
-    : t("replay.no_gain");
 }

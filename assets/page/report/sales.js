@@ -45,7 +45,8 @@ const describeLateness = ms =>
 /** @param {KitchenReport} report */
 export function drawTotals(report) {
   const { totals } = report,
-    lacksPrices = typeof totals.value === "number" && totals.unpriced_items > 0;
+    unpriced = (report.other_currencies ?? []).reduce((count, it) => count - it.items, totals.unpriced_items),
+    lacksPrices = typeof totals.value === "number" && unpriced > 0;
   return h(
     "div.panel.figures",
     { key: "totals" },
@@ -60,7 +61,7 @@ export function drawTotals(report) {
     drawFigure(
       formatValue(report, totals.value),
       "value",
-      lacksPrices ? t("report.unpriced", { count: totals.unpriced_items }) : "",
+      lacksPrices ? t("report.unpriced", { count: unpriced }) : "",
     ),
     drawFigure(
       formatCount(totals.late_orders),

@@ -4,7 +4,7 @@
 
 import { h, patch } from "../dom.js";
 import { drawPhoto } from "../photos.js";
-import { capital, locale, t, translate } from "../text.js";
+import { capital, formatInZone, t, translate } from "../text.js";
 import { formatTime } from "../words.js";
 import { formatDuration, say } from "./format.js";
 import { Reading } from "./reading.js";
@@ -12,7 +12,7 @@ import { Reading } from "./reading.js";
 const DRAW_MS = 250;
 /** The page keeps only a few photos at a time. */
 const PHOTOS_MAX = 12;
-const SECOND = new Intl.DateTimeFormat(locale, { timeStyle: "medium", hourCycle: "h23" });
+const SECOND = { timeStyle: "medium", hourCycle: "h23" };
 
 const dialog = /** @type {HTMLDialogElement} */ (document.getElementById("timeline"));
 /** @type {Reading<OrderTimeline>} */
@@ -99,7 +99,7 @@ const drawEntry = (entry, showsPhoto) =>
   h(
     "li",
     { class: entry.is_failure ? "bad" : entry.kind === "wait" ? "soft" : entry.kind === "interruption" && "warn" },
-    h("span.soft", {}, SECOND.format(new Date(entry.at))),
+    h("span.soft", {}, formatInZone(entry.at, SECOND)),
     h("span", {}, describe(entry), showsPhoto && entry.photo && drawPhoto(entry.photo)),
     h("span.number", {}, typeof entry.duration_ms === "number" && formatDuration(entry.duration_ms)),
   );

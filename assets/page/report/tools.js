@@ -5,7 +5,7 @@
 import { confirm, describeFailure } from "../dialog.js";
 import { h } from "../dom.js";
 import { listeners, store } from "../store.js";
-import { t } from "../text.js";
+import { locale, t } from "../text.js";
 import { formatTime, nameOrder } from "../words.js";
 import { addDays, drawPanel } from "./format.js";
 import { download, read } from "./reading.js";
@@ -79,10 +79,11 @@ export const drawSearch = ({ last_day, today }) =>
 /** @param {SubmitEvent} event */
 function saveRecords(event) {
   const { from, to } = readForm(event),
-    [first, last] = [from, to].sort();
+    [first, last] = [from, to].sort(),
+    format = event.submitter?.dataset.format ?? "xlsx";
   return saveFile(
-    `/v1/food-safety?format=csv&from=${first}&to=${addDays(last, 1)}`,
-    `food-safety-${first}-to-${last}.csv`,
+    `/v1/food-safety?format=${format}&language=${locale.slice(0, 2)}&from=${first}&to=${addDays(last, 1)}`,
+    `food-safety-${first}-to-${last}.${format}`,
   );
 }
 
@@ -97,5 +98,6 @@ export const drawInspector = ({ first_day, last_day }) =>
       field("from", { type: "date", value: first_day }),
       field("to", { type: "date", value: last_day }),
       h("button.main", { type: "submit" }, t("report.inspector_save")),
+      h("button", { type: "submit", "data-format": "csv" }, t("report.inspector_sealed")),
     ),
   );

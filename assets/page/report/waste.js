@@ -40,9 +40,10 @@ export function drawMishaps(report) {
         {},
         some.map(it => drawMishap(report, it)),
       );
+  if (mishaps.length === 0) return null;
   return drawPanel(
     "mishaps",
-    mishaps.length > 0 ? list(mishaps.slice(0, MISHAPS_SHOWN)) : h("p.good", {}, t("report.no_mishaps")),
+    list(mishaps.slice(0, MISHAPS_SHOWN)),
     rest.length > 0 && h("details", {}, h("summary", {}, t("page.more", { count: rest.length })), list(rest)),
   );
 }
@@ -53,7 +54,7 @@ export function drawMishaps(report) {
  */
 function drawMishap(report, { at, order, daily_number, dish, reason, device, words }) {
   const name = nameBriefly({ id: order, daily_number }),
-    what = reason === "FAILED" ? t("report.order_failed") : translate("spoiled", reason);
+    what = translate("spoiled", reason);
   return h(
     "li",
     {},
