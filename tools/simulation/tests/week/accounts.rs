@@ -47,17 +47,28 @@ fn judge_order(record: &Record, order: &GuestOrder, row: Option<&OrderRow>, pack
 
 /// Counts the kitchens that have made the order. One that a cancellation stopped before its last pizza has not.
 fn count_makers(record: &Record, order: &GuestOrder, packed: &[Packed]) -> usize {
-    let is_cancelled = record.list_accepted(order).any(|(_, thought)| matches!(thought, Afterthought::Cancel));
-    let sizes = record.list_accepted(order).filter_map(|(_, thought)| thought.list_changes().0);
-    let needed = if is_cancelled { sizes.fold(order.wish.pizzas, usize::max) } else { 1 };
-    (0..SHOPS.len()).filter(|shop| packed.iter().filter(|pizza| pizza.shop == *shop).count() >= needed).count()
+    let cancelled_at = record.list_accepted(order).find(|(_, thought)| matches!(thought, Afterthought::Cancel));
+    let is_maker = |shop: &usize| {
+        let own: Vec<u64> = packed.iter().filter(|pizza| pizza.shop == *shop).map(|pizza| pizza.wall).collect();
+        let Some(last_wall) = own.iter().max() else { return false };
+        // A kitchen needs only as many pizzas as the order had when it stopped, unless it had not heard of a reduction.
+        let heard = record
+            .list_accepted(order)
+            .filter(|(at, _)| record.calls.range((*shop, *at)..=(*shop, *last_wall.max(at))).next().is_some());
+        let size = heard.filter_map(|(_, thought)| thought.list_changes().0).last().unwrap_or(order.wish.pizzas);
+        cancelled_at.is_none() || own.len() >= size
+    };
+    (0..SHOPS.len()).filter(is_maker).count()
 }
 
 fn judge_row(record: &Record, order: &GuestOrder, row: &OrderRow, packed: &[Packed]) -> Finding {
     let cancelled_at = record.list_accepted(order).find(|(_, thought)| matches!(thought, Afterthought::Cancel));
     let is_restarted = record.losses.restarted.contains(&order.id);
     let mut outcomes = match row.standing.state {
-        State::Cancelled => require(cancelled_at.is_some(), "nobody cancelled it").map(|()| vec!["cancelled"])?,
+        State::Cancelled => {
+            require(packed.iter().all(|pizza| pizza.shop == packed[0].shop), "two kitchens worked on it")?;
+            require(cancelled_at.is_some(), "nobody cancelled it").map(|()| vec!["cancelled"])?
+        }
         State::Failed => {
             require(packed.is_empty() || is_restarted, "it failed, but was made")?;
             require(!row.reason.is_empty(), "it failed without a reason").map(|()| vec!["failed"])?

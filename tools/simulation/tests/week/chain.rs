@@ -15,38 +15,49 @@ use crate::site::{CALL_MS, Site, plan_line};
 use crate::story::Story;
 use crate::towns::{MINUTE, SHOPS};
 
-struct Chain<'a> {
+/// The monotonic clock and the wall clock of the backend's machine.
+type Clocks = [Arc<AtomicU64>; 2];
+
+pub struct Chain<'a> {
     story: &'a Story,
     dir: tempfile::TempDir,
-    clock: Arc<AtomicU64>,
-    backend: Backend,
-    sites: Vec<Site<'a>>,
+    clocks: Clocks,
+    pub backend: Backend,
+    pub sites: Vec<Site<'a>>,
     /// The kitchens' backups, by the position of their restore in the story.
     backups: BTreeMap<usize, Backup>,
-    record: Record,
+    pub record: Record,
 }
 
 pub async fn play(story: &Story) -> Record {
+    play_and_inspect(story, async |_| {}).await
+}
+
+/// Calls `inspect` at the end of the story.
+pub async fn play_and_inspect(story: &Story, inspect: impl AsyncFnOnce(&Chain<'_>)) -> Record {
     let plans: Vec<Plan> = (0..story.shops).map(|index| plan_line(story.seed + index as u64)).collect();
     let mut chain = Chain::open(story, &plans).await;
     for wall in story.during.clone().step_by(MINUTE as usize) {
-        chain.clock.store(wall, Ordering::Relaxed);
+        chain.clocks[0].store(wall, Ordering::Relaxed);
+        chain.clocks[1].store(story.read_backend_clock(wall), Ordering::Relaxed);
         chain.back_up(wall).await;
         chain.restore(wall).await;
         chain.pass_minute(wall).await;
     }
     chain.record.rows = chain.read_rows(story.during.end).await;
     chain.sites.iter().for_each(|site| site.list_packed(&mut chain.record));
+    inspect(&chain).await;
     chain.record
 }
 
 impl<'a> Chain<'a> {
     async fn open(story: &'a Story, plans: &'a [Plan]) -> Self {
-        let (dir, clock) = (tempfile::tempdir().unwrap(), Arc::new(AtomicU64::new(story.during.start)));
+        let dir = tempfile::tempdir().unwrap();
+        let clocks: Clocks = std::array::from_fn(|_| Arc::new(AtomicU64::new(story.during.start)));
         let database = format!("sqlite://{}", dir.path().join("backend.db").display());
         let options =
             Options { database, unreachable_ms: CALL_MS + MINUTE, lease_ms: 2 * CALL_MS, ..Options::default() };
-        let backend = start_backend(options, clock.clone()).await;
+        let backend = start_backend(options, clocks.clone()).await;
         for shop in &SHOPS[..story.shops] {
             let (id, name, urls, api_token) = (shop.id.parse().unwrap(), shop.id.to_owned(), Vec::new(), String::new());
             let registration = Registration { id, name, place: None, mode: Mode::Pull, urls, api_token };
@@ -54,13 +65,14 @@ impl<'a> Chain<'a> {
             backend.register_with(registration, profile, AuditEntry::default()).await.unwrap();
         }
         let sites = plans.iter().enumerate().map(|(index, plan)| Site::open(index, plan)).collect();
-        Self { story, dir, clock, backend, sites, backups: BTreeMap::new(), record: Record::default() }
+        Self { story, dir, clocks, backend, sites, backups: BTreeMap::new(), record: Record::default() }
     }
 
     async fn pass_minute(&mut self, wall: u64) {
         let Self { story, backend, sites, record, .. } = self;
         for site in sites.iter_mut() {
             site.pass_minute(story, wall);
+            crate::happenings::play_minute(site, story, wall, record);
             site.call(backend, story, wall, record).await;
         }
         backend.round().await.unwrap();
@@ -94,8 +106,10 @@ impl<'a> Chain<'a> {
             }
             losses.note_backend_restore(self.story, restore, &self.sites, &rows, arrivals);
             let options = self.backend.options().clone();
-            store::restore_at(&options, &self.dir.path().join(n.to_string()), wall).await.unwrap();
-            self.backend = start_backend(options, self.clock.clone()).await;
+            store::restore_at(&options, &self.dir.path().join(n.to_string()), self.story.read_backend_clock(wall))
+                .await
+                .unwrap();
+            self.backend = start_backend(options, self.clocks.clone()).await;
             self.sites.iter_mut().for_each(|site| site.has_news = true);
         }
     }
@@ -106,7 +120,8 @@ impl<'a> Chain<'a> {
         self.record.escalations.extend(escalations.into_iter().map(|escalation| escalation.detail));
         let mut rows = BTreeMap::new();
         for order in self.story.orders.iter().filter(|order| order.placed_at < wall) {
-            let row = self.backend.store().order(&order.id.parse().unwrap()).await.unwrap();
+            let mut row = self.backend.store().order(&order.id.parse().unwrap()).await.unwrap();
+            row.iter_mut().for_each(|row| row.changed_wall = self.story.correct_time(row.changed_wall));
             row.iter().for_each(|row| self.record.note_refused_edit(row, wall));
             rows.extend(row.map(|row| (order.id.clone(), row)));
         }
@@ -114,7 +129,7 @@ impl<'a> Chain<'a> {
     }
 }
 
-async fn start_backend(options: Options, clock: Arc<AtomicU64>) -> Backend {
-    let clock = Arc::new(move || clock.load(Ordering::Relaxed));
-    Backend::open_with_clocks(options, clock.clone(), clock, Default::default()).await.unwrap()
+async fn start_backend(options: Options, clocks: Clocks) -> Backend {
+    let [monotonic, wall] = clocks.map(|clock| Arc::new(move || clock.load(Ordering::Relaxed)));
+    Backend::open_with_clocks(options, monotonic, wall, Default::default()).await.unwrap()
 }

@@ -130,8 +130,11 @@ fn judge_accepted(story: &Story, record: &Record, order: &GuestOrder, row: &Orde
             outcomes.extend(is_edited.then_some("made after an edit"));
             Ok(outcomes)
         }
-        State::Cancelled => require(matches!(afterthought, Some(Afterthought::Cancel)), "nobody cancelled it")
-            .map(|()| vec!["cancelled"]),
+        State::Cancelled => {
+            require(count_kept(packed) <= wish.pizzas, "it was cancelled, and made more than once")?;
+            require(matches!(afterthought, Some(Afterthought::Cancel)), "nobody cancelled it")
+                .map(|()| vec!["cancelled"])
+        }
         State::Failed => {
             require(
                 packed.is_empty() && !row.reason.is_empty(),

@@ -5,10 +5,14 @@
 //!
 //! `rush` draws shorter stories in which the backend and the kitchens are restored, and `accounts` checks them. `RUSH_SEEDS=1000` runs more
 //! of these, and `RUSH_FROM=17` begins with another seed.
+//!
+//! `books` counts the figures of a week in two kitchens, and `views` compares the reports, the files and head office with them.
 
 mod accounts;
+mod books;
 mod chain;
 mod guests;
+mod happenings;
 mod judge;
 mod losses;
 mod record;
@@ -16,6 +20,7 @@ mod rush;
 mod site;
 mod story;
 mod towns;
+mod views;
 
 #[tokio::test]
 async fn every_order_of_a_week_is_made_once_where_it_can_be_or_ends_with_a_reason() {
@@ -27,6 +32,21 @@ async fn every_order_of_a_week_is_made_once_where_it_can_be_or_ends_with_a_reaso
     assert!(verdict.faults.is_empty(), "WEEK_SEED={seed}:\n{}", verdict.faults.join("\n"));
     let missing: Vec<_> = judge::EXPECTED.iter().filter(|outcome| !verdict.counts.contains_key(*outcome)).collect();
     assert!(missing.is_empty(), "WEEK_SEED={seed} proves too little, because no order was: {missing:?}");
+}
+
+#[tokio::test]
+async fn every_view_of_a_week_equals_an_independent_count() {
+    let story = books::draw_story(read_number("WEEK_SEED", 1));
+    let record = chain::play_and_inspect(&story, async |chain| {
+        views::compare_views(chain, &books::count_figures(&story, &chain.record)).await;
+    })
+    .await;
+    assert!(
+        record.escalations.iter().any(|text| text.starts_with("The backend's clock is")),
+        "{:?}",
+        record.escalations
+    );
+    assert!(record.thrown_away.len() > 20, "too few pizzas were thrown away");
 }
 
 #[tokio::test]

@@ -38,6 +38,8 @@ pub struct Record {
     /// The texts of all escalations that head office could read at some time.
     pub escalations: BTreeSet<String>,
     pub losses: Losses,
+    /// The packed pizzas that staff threw away: the order, the time, and whether the pizza was made again.
+    pub thrown_away: Vec<(String, u64, bool)>,
 }
 
 impl Record {

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
-use crate::story::{Afterthought, Destination, Fault, GuestOrder, Restore, Story, Trouble, Wish, draw_time};
+use crate::story::{
+    Afterthought, Destination, Fault, GuestOrder, Restore, Story, Trouble, Wish, draw_clock_steps, draw_time,
+};
 use crate::towns::{HOUR, MINUTE, Point, START};
 
 const SHOPS: usize = 2;
@@ -21,7 +23,13 @@ pub fn draw_rush(seed: u64) -> Story {
     let restores: Vec<Restore> = (0..rng.random_range(1..=4)).map(|_| draw_restore(&mut rng)).collect();
     let faults = restores.iter().filter_map(|restore| draw_cut(&mut rng, restore)).collect();
     let orders = (1..=ORDERS).map(|n| draw_order(&mut rng, n, &restores)).collect();
-    Story { seed, shops: SHOPS, during: FIRST_ORDER - 2 * MINUTE..LAST_ORDER + 2 * HOUR, restores, orders, faults }
+    // The clock goes wrong shortly before a backup or a restore.
+    let moments = restores.iter().flat_map(|restore| [restore.backed_up_at, restore.at]);
+    let chosen: Vec<u64> = moments.filter(|_| rng.random_bool(0.4)).collect();
+    let starts = chosen.into_iter().map(|at| at - draw_time(&mut rng, 0..2 * MINUTE)).collect();
+    let clock_steps = draw_clock_steps(&mut rng, starts, 15 * MINUTE);
+    let during = FIRST_ORDER - 2 * MINUTE..LAST_ORDER + 2 * HOUR;
+    Story { seed, shops: SHOPS, during, restores, orders, faults, clock_steps, happenings: Vec::new() }
 }
 
 fn draw_restore(rng: &mut StdRng) -> Restore {

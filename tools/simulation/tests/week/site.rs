@@ -10,7 +10,8 @@ use brigade_controller::config::SiteConfig;
 use brigade_controller::leader::backend_sync::recall::{OrderRecords, read_page};
 use brigade_controller::leader::backend_sync::request::RequestContent;
 use brigade_controller::leader::backend_sync::{answer, request};
-use brigade_kitchen::{Command, DeviceKind, Job, Order, Reply};
+use brigade_kitchen::{BusinessDay, Command, DeviceKind, Job, Order, Reply};
+use brigade_protocol::envelope::RequestEnvelope;
 use brigade_protocol::exchange::{EXCHANGE_REVISION, ExchangeAnswer, LogLine};
 use brigade_protocol::recall::Recall;
 use brigade_simulate::{Backup, Plan, SteppedKitchen};
@@ -22,6 +23,8 @@ use crate::towns::{MINUTE, SHOPS, START, Shop};
 
 /// A real kitchen waits in a long poll. Here, one that has nothing to say calls at this interval.
 pub const CALL_MS: u64 = 3 * MINUTE;
+/// The price of a pizza at the start, in cents.
+pub const FIRST_PRICE: u32 = 950;
 /// Staff switch the devices on this long before the opening.
 const WARM_UP_MS: u64 = 15 * MINUTE;
 
@@ -31,17 +34,19 @@ pub struct Site<'a> {
     pub called_at: u64,
     pub has_news: bool,
     /// Order IDs by the kitchen's order numbers, which are all that devices know.
-    orders: BTreeMap<u64, String>,
+    pub orders: BTreeMap<u64, String>,
     /// The orders that have arrived, each with its assignment number.
     assignments: BTreeSet<(String, u64)>,
     recall: Option<Recall>,
     is_short: bool,
+    pub was_asleep: bool,
 }
 
 pub fn plan_line(seed: u64) -> Plan {
     let recipe = json!({
         "id": "margherita", "title": "Margherita", "prep_ms": 45_000, "transfer_ms": 8_000, "bake_ms": 150_000, "window_ms": 60_000,
         "stale_ms": STALE_MS, "finish_ms": 30_000, "oven_program": "hot", "uses": { "dough": 1 },
+        "price": { "amount": FIRST_PRICE, "currency": "EUR" },
     });
     Plan { seed, noise_permille: 50, ..Plan::new("1/2/2".parse().unwrap(), vec![from_value(recipe).unwrap()]) }
 }
@@ -50,10 +55,22 @@ impl<'a> Site<'a> {
     pub fn open(index: usize, plan: &'a Plan) -> Self {
         let (shop, mut line) = (&SHOPS[index], SteppedKitchen::open(plan, START));
         let zone = SiteConfig { time_zone: shop.zone.to_owned(), ..SiteConfig::default() }.tabulate_zone(START);
-        let hours = from_value::<HoursBody>(shop.write_hours()).unwrap().to_hours(zone).unwrap();
+        let hours = from_value::<HoursBody>(shop.write_hours()).unwrap().to_hours(zone.clone()).unwrap();
+        let day = Command::SetBusinessDay(BusinessDay { zone, starts_minute: 0 });
+        assert_eq!(line.apply(day), Reply::Done);
         assert_eq!(line.apply(Command::PutHours { hours: Some(hours) }), Reply::Done);
         let (orders, assignments) = Default::default();
-        Self { index, line, called_at: 0, has_news: true, orders, assignments, recall: None, is_short: false }
+        Self {
+            index,
+            line,
+            called_at: 0,
+            has_news: true,
+            orders,
+            assignments,
+            recall: None,
+            is_short: false,
+            was_asleep: false,
+        }
     }
 
     pub fn shop(&self) -> &'static Shop {
@@ -83,10 +100,14 @@ impl<'a> Site<'a> {
         self.line.run_until(wall - START);
     }
 
-    /// Exchanges with the backend until neither side has more to say. Every second kitchen also switches its computers off at night.
+    /// Every second kitchen also switches its computers off at night.
+    pub fn is_asleep(&self, wall: u64) -> bool {
+        self.index % 2 == 1 && !self.is_staffed(wall)
+    }
+
+    /// Exchanges with the backend until neither side has more to say.
     pub async fn call(&mut self, backend: &Backend, story: &Story, wall: u64, record: &mut Record) {
-        let is_asleep = self.index % 2 == 1 && !self.is_staffed(wall);
-        if is_asleep || story.has_trouble(self.index, Trouble::Cut, wall) {
+        if self.is_asleep(wall) || story.has_trouble(self.index, Trouble::Cut, wall) {
             return;
         }
         let (id, now) = (self.shop().id.parse().unwrap(), wall - START);
@@ -95,7 +116,9 @@ impl<'a> Site<'a> {
             if !self.has_news && kitchen.feed().next().is_none() && wall < self.called_at + CALL_MS {
                 return;
             }
-            let mut asked = request::of(kitchen, now, RequestContent::Outcomes);
+            let mut asked = RequestEnvelope::new(request::of(kitchen, now, RequestContent::Outcomes), None);
+            asked.wall = Some(wall);
+            asked.days = request::list_past_days(kitchen);
             asked.report = Some(request::report(kitchen));
             (asked.revision, asked.recalled) =
                 (EXCHANGE_REVISION, self.recall.map(|recall| read_page(self, recall, wall).unwrap()));
@@ -104,7 +127,7 @@ impl<'a> Site<'a> {
                 let (index, event, text) = (kitchen.meta().index, "line".to_owned(), String::new());
                 asked.logs.push(LogLine { index, wall, event, order: None, device: None, text });
             }
-            let answered = backend.exchange(&id, &asked, Waiting::No).await.unwrap();
+            let answered = backend.exchange_envelopes(&id, &asked, Waiting::No).await.unwrap();
             assert!(answered.acknowledged <= kitchen.meta().feed_last, "the kitchen would ignore {answered:?}");
             self.follow(&answered, wall, record);
             record.calls.insert((self.index, wall));

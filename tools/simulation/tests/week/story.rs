@@ -84,6 +84,26 @@ pub struct Restore {
     pub at: u64,
 }
 
+/// A time in which the clock of the backend's machine is wrong.
+#[derive(Debug)]
+pub struct ClockStep {
+    pub during: Range<u64>,
+    /// Each step has other milliseconds, so that a stored time shows by which clock it was taken.
+    pub ahead_ms: i64,
+}
+
+/// Something that a kitchen's staff or computers do.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Happening {
+    /// The price of a pizza changes to this many cents.
+    Price(u32),
+    /// A pizza of the last ready order is thrown away.
+    WriteOff,
+    Remake,
+    Failover,
+}
+
+#[derive(Default)]
 pub struct Story {
     pub seed: u64,
     /// Number of kitchens that take part, counted from the beginning of `SHOPS`.
@@ -92,9 +112,24 @@ pub struct Story {
     pub restores: Vec<Restore>,
     pub orders: Vec<GuestOrder>,
     pub faults: Vec<Fault>,
+    pub clock_steps: Vec<ClockStep>,
+    /// Each has its time, and the index of its kitchen.
+    pub happenings: Vec<(u64, usize, Happening)>,
 }
 
 impl Story {
+    pub fn read_backend_clock(&self, wall: u64) -> u64 {
+        wall.saturating_add_signed(
+            self.clock_steps.iter().find(|it| it.during.contains(&wall)).map_or(0, |it| it.ahead_ms),
+        )
+    }
+
+    /// Returns the true time of one that the backend has stored.
+    pub fn correct_time(&self, stored: u64) -> u64 {
+        let mut corrected = self.clock_steps.iter().map(|step| stored.saturating_add_signed(-step.ahead_ms));
+        corrected.find(|wall| wall % MINUTE == 0).unwrap_or(stored)
+    }
+
     pub fn has_trouble(&self, shop: usize, trouble: Trouble, wall: u64) -> bool {
         self.faults.iter().any(|fault| (fault.shop, fault.trouble) == (shop, trouble) && fault.during.contains(&wall))
     }
@@ -111,7 +146,19 @@ pub fn draw_story(seed: u64) -> Story {
     }
     orders.sort_by_key(|order| order.placed_at);
     orders.iter_mut().zip(1..).for_each(|(order, n)| order.id = format!("o{n}"));
-    Story { seed, shops: SHOPS.len(), during: START..LAST_ORDER + DAY, restores: Vec::new(), orders, faults }
+    let starts: Vec<u64> = (0..14).map(|_| draw_time(&mut rng, START + HOUR..LAST_ORDER)).collect();
+    let clock_steps = draw_clock_steps(&mut rng, starts, 5 * HOUR);
+    Story { seed, shops: SHOPS.len(), during: START..LAST_ORDER + DAY, orders, faults, clock_steps, ..Story::default() }
+}
+
+/// Draws steps in both directions, of a minute to a few hours.
+pub fn draw_clock_steps(rng: &mut StdRng, starts: Vec<u64>, length_max: u64) -> Vec<ClockStep> {
+    let draw = |(start, mark): (u64, i64)| {
+        let size_ms = [MINUTE, 20 * MINUTE, HOUR, 3 * HOUR][rng.random_range(0..4)] as i64;
+        let ahead_ms = mark + if rng.random_bool(0.5) { size_ms } else { -size_ms };
+        ClockStep { during: start..start + draw_time(rng, MINUTE..length_max), ahead_ms }
+    };
+    starts.into_iter().zip(1..).map(draw).collect()
 }
 
 pub fn draw_time(rng: &mut StdRng, range: Range<u64>) -> u64 {
