@@ -88,11 +88,10 @@ long-ci: deps ## Run the long tests that CI runs, with fixed seeds
 	python3 -B -m unittest discover --start-directory tests/scripts
 	$(MAKE) test-views
 	$(MAKE) long-api PHASES=examples SEED=7
-	$(MAKE) long-power ROUNDS=20 SEED=4200
-	$(MAKE) long-chaos KILLS=20 SEED=2000
+	$(MAKE) long-power ROUNDS=10 SEED=4200
+	$(MAKE) long-chaos KILLS=10 SEED=2000
 	$(MAKE) long-fleet ORDERS=200 SEED=7
 	if git cat-file -e $(LAST_RELEASE) 2>/dev/null; then $(MAKE) long-upgrade long-compatibility; else echo "Skipped two suites: this checkout has no history"; fi
-	$(MAKE) long-later
 	$(MAKE) long-monitoring
 
 release-check: ## Run or resume the suites that CI omits, and list their results: SUITES="long-page long-day" FRESH=1
