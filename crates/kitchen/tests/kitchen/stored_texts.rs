@@ -71,10 +71,11 @@ fn list_stored_strings(rules: Rules) -> BTreeSet<String> {
         let applied = kitchen.apply(index, entry, &archive);
         rows::write(&mut archive, &applied.archive);
         stored.extend(list_strings(&rows::encode(&applied.events)));
-        // An order's number maps to its plain ID, and a food-safety record is a sealed line of CSV.
+        // An order's number and its row in the index by status have its plain ID, and a food-safety record is a sealed line of CSV.
         let archived = applied
             .archive
             .iter()
+            .filter(|row| !row.key.starts_with(b"s/"))
             .filter(|row| order::number_of(&row.key).or(food_safety::number_of(&row.key)).is_none());
         for row in applied.rows.iter().chain(archived).chain([&kitchen.first_row()]) {
             stored.extend(row.value.iter().flat_map(|value| list_strings(value)));
