@@ -134,6 +134,10 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
         "SHARED_SETTINGS" => after.enrolment().settings().is_some_and(|settings| !settings.kitchen.is_empty()),
         "OVEN_DOORS" => after.attempts().any(|attempt| after.settings().one_door_ovens.contains(&attempt.device)),
         "CARGO" => after.outbox().any(|it| matches!(&it.op, brigade_kitchen::Op::Start(task) if task.params.oven.is_some() && task.params.recipe.is_some())),
+        "TRUE_FIGURES" => applied.archive.iter().any(|row| Series::Hours.read_wall(&row.key).is_some()),
+        "OWN_DUE_TIMES" => matches!(&entry.command, Command::TakeAssignment(it) if it.ready_wall.is_some()
+            && after.orders().any(|order| order.id == it.id && order.promised_at > order.placed_at + it.promise_ms)),
+        "STATUS_INDEX" => applied.archive.iter().any(|row| row.key.starts_with(b"s/") && row.value.is_some()),
         _ => panic!("describe the effect of Rules::{rule} here, and add it to the script"),
     }
 }

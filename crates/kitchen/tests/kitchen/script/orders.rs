@@ -134,6 +134,14 @@ pub fn roll_back(line: &mut Line) {
 }
 
 pub fn follow_backend(line: &mut Line) {
+    if line.supports(Rules::OWN_DUE_TIMES) {
+        // The backend's clock is 59 minutes ahead.
+        let ready_wall = line.kitchen().meta().wall + 3_600_000;
+        line.send_in_tenure(json!({ "take_assignment": {
+            "id": "early", "assignment": 1, "items": ["plain"], "priority": 0, "promise_ms": 60_000, "ready_wall": ready_wall,
+        } }));
+        line.cancel("early");
+    }
     for id in ["assigned", "revoked", "withdrawn"] {
         line.assign(id, &["plain", "plain"], 1);
     }
