@@ -10,7 +10,7 @@ use crate::kitchen::prices::NO_CURRENCY;
 use crate::kitchen::{Item, Recipe, RecipeId};
 use crate::simulate::order_file::{Order, WrittenPrice, derive_id};
 
-/// A recipe may have only so many sizes. A dish with more prices gets a further recipe of the same name.
+/// Maximum number of sizes of a recipe. A dish with more prices gets a further recipe of the same name.
 const SIZES_MAX: usize = 40;
 
 /// A dish, its size as written, and the amount and currency of its price.

@@ -44,7 +44,7 @@ pub struct LedgerCover {
     undone: [u64; 2],
 }
 
-/// What an order has added to the day on which it was first closed.
+/// The figures that an order has added to the day on which it was first closed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Counted {
     wall: u64,
