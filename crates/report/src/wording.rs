@@ -49,7 +49,7 @@ pub(crate) fn name_reason(reason: &str, language: Language) -> String {
     translate(&format!("spoiled.{reason}"), language).unwrap_or_else(|| reason.to_owned())
 }
 
-/// Returns None if there is no such text.
+/// Returns the text for a message key, or None if the key is unknown.
 pub(crate) fn translate(key: &str, language: Language) -> Option<String> {
     Some(Message::new(key).translate(language)).filter(|text| text != key)
 }
