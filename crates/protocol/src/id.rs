@@ -4,11 +4,11 @@
 
 use std::fmt;
 use std::str::FromStr;
-use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use brigade_types::id_text::IdText;
 use brigade_types::ids::{BadId, ID_LENGTH_MAX, is_dot_segment, is_id};
 use brigade_types::{Action, DeviceId};
 
@@ -17,11 +17,11 @@ use brigade_types::{Action, DeviceId};
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, ToSchema)]
 #[serde(try_from = "String", into = "String")]
 #[schema(value_type = String, pattern = "^[A-Za-z0-9_.:-]{1,48}$", examples("web-8f3a61c2"))]
-pub struct Id(Arc<str>);
+pub struct Id(IdText);
 
 impl Id {
     pub fn as_str(&self) -> &str {
-        &self.0
+        self.0.as_str()
     }
 
     /// Deserialises any kind of ID with the same validation as `parse`. Used for configuration files.
@@ -50,7 +50,7 @@ impl FromStr for Id {
 impl TryFrom<String> for Id {
     type Error = BadId;
     fn try_from(text: String) -> Result<Self, BadId> {
-        if is_dot_segment(&text) { Ok(Self(text.into())) } else { text.parse() }
+        if is_dot_segment(&text) { Ok(Self(text.as_str().into())) } else { text.parse() }
     }
 }
 
@@ -74,7 +74,7 @@ impl From<Id> for String {
 
 impl fmt::Display for Id {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
+        f.write_str(self.as_str())
     }
 }
 

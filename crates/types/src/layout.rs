@@ -60,6 +60,7 @@ pub enum LayoutFlaw {
 
 impl Layout {
     /// Returns true if the device declares none of these facts.
+    #[inline]
     pub fn is_plain(&self) -> bool {
         is_default(self)
     }
@@ -68,6 +69,7 @@ impl Layout {
         self.reach.as_ref().is_none_or(|places| places.contains(place))
     }
 
+    #[inline]
     pub fn has_program(&self, name: &str) -> bool {
         self.programs.as_ref().is_none_or(|programs| programs.iter().any(|program| program.as_str() == name))
     }

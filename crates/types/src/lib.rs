@@ -13,6 +13,7 @@ mod flaw;
 pub mod formula;
 pub mod homing;
 pub mod hours;
+pub mod id_text;
 pub mod ids;
 pub mod item;
 mod layout;
