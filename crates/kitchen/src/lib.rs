@@ -173,6 +173,18 @@ impl Eq for Kitchen {}
 impl Kitchen {
     /// Applies a committed entry. This never fails: a refused command changes nothing, and the reply contains the reason.
     pub fn apply(&mut self, index: u64, entry: &Entry, archive: &dyn Archive) -> Applied {
+        let applied = self.change_state(index, entry, archive);
+        Applied { rows: self.drain_rows(), ..applied }
+    }
+
+    /// Like `apply`, but leaves `Applied::rows` empty. This is faster, and suits a simulation that never stores the state.
+    pub fn apply_in_memory(&mut self, index: u64, entry: &Entry, archive: &dyn Archive) -> Applied {
+        let applied = self.change_state(index, entry, archive);
+        self.forget_touched_rows();
+        applied
+    }
+
+    fn change_state(&mut self, index: u64, entry: &Entry, archive: &dyn Archive) -> Applied {
         let before = self.clock;
         self.clock.advance(index, entry);
         self.scratch = Scratch::default();
@@ -190,9 +202,8 @@ impl Kitchen {
         schedule::settle(self);
         orders::allergies::review_allergies(self, archive);
         journal::record_entry(self, entry, before, archive);
-        let rows = self.drain_rows();
         let scratch = std::mem::take(&mut self.scratch);
-        Applied { reply, events: scratch.events, rows, archive: scratch.archive }
+        Applied { reply, events: scratch.events, rows: Vec::new(), archive: scratch.archive }
     }
 
     fn execute(&mut self, entry: &Entry, archive: &dyn Archive) -> Result<Reply, Denial> {

@@ -263,7 +263,7 @@ impl<'a> Simulation<'a> {
         );
         let epoch = of_tenure.then(|| self.kitchen.epoch());
         let entry = Entry { at: self.now, wall: self.start_wall + self.now, epoch, asked: None, command };
-        let applied = self.kitchen.apply(self.index, &entry, &self.archive);
+        let applied = self.kitchen.apply_in_memory(self.index, &entry, &self.archive);
         #[cfg(test)]
         if self.index.is_multiple_of(100) {
             brigade_kitchen::invariants::check(&self.kitchen).expect("all invariants hold after every entry");

@@ -19,6 +19,10 @@ const VERSION: u8 = 1;
 /// Maximum nesting depth when decoding. The kitchen's own data is nested fewer than 20 levels deep.
 const DEPTH_MAX: usize = 200;
 
+/// Most keys and values fit into buffers of these sizes, which then need not grow.
+const KEY_BYTES: usize = 48;
+const VALUE_BYTES: usize = 512;
+
 /// A row to be written, or to be deleted if `value` is None.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Row {
@@ -216,7 +220,8 @@ impl RowKey {
 
 /// Encodes a value for a row.
 pub fn encode<T: Serialize>(value: &T) -> Vec<u8> {
-    let mut bytes = vec![VERSION];
+    let mut bytes = Vec::with_capacity(VALUE_BYTES);
+    bytes.push(VERSION);
     rmp_serde::encode::write_named(&mut bytes, value).expect("the kitchen's types can be encoded");
     bytes
 }
@@ -239,7 +244,8 @@ pub fn from_message_pack<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, rmp_ser
 }
 
 fn key<K: Serialize>(table: RowKey, key: &K) -> Vec<u8> {
-    let mut bytes = vec![table.byte()];
+    let mut bytes = Vec::with_capacity(KEY_BYTES);
+    bytes.push(table.byte());
     rmp_serde::encode::write_named(&mut bytes, key).expect("the kitchen's keys can be encoded");
     bytes
 }
@@ -346,13 +352,25 @@ impl Kitchen {
         let mut rows = Vec::new();
         macro_rules! drain {
             ($table:ident, $($field:ident).+) => {
-                for (k, row) in self.$($field).+.stored().drain_touched() {
-                    rows.push(Row { key: key(RowKey::$table, &k), value: row.map(encode) });
+                if self.$($field).+.is_touched() {
+                    for (k, row) in self.$($field).+.stored().drain_touched() {
+                        rows.push(Row { key: key(RowKey::$table, &k), value: row.map(encode) });
+                    }
                 }
             };
         }
         each_table!(drain);
         rows
+    }
+
+    /// Like `drain_rows`, but encodes nothing.
+    pub(crate) fn forget_touched_rows(&mut self) {
+        macro_rules! forget {
+            ($table:ident, $($field:ident).+) => {
+                self.$($field).+.stored().forget_touched();
+            };
+        }
+        each_table!(forget);
     }
 
     /// Returns all rows in snapshot format.

@@ -3,19 +3,21 @@
 //! Changes that bypass this type are not persisted. To catch such changes, a test rebuilds the kitchen from the stored rows after every log
 //! entry.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::RangeBounds;
 
 /// Rows by key, and the keys changed since the last `drain_touched`.
 #[derive(Clone, Debug)]
 pub struct Table<K, V> {
-    rows: BTreeMap<K, V>,
-    touched: BTreeSet<K>,
+    /// Rows are boxed, because a B-tree moves its values, and reserves room for up to twice as many as it has.
+    rows: BTreeMap<K, Box<V>>,
+    /// Unsorted, and with repetitions.
+    touched: Vec<K>,
 }
 
 impl<K: Ord, V> Default for Table<K, V> {
     fn default() -> Self {
-        Self { rows: BTreeMap::new(), touched: BTreeSet::new() }
+        Self { rows: BTreeMap::new(), touched: Vec::new() }
     }
 }
 
@@ -30,20 +32,20 @@ impl<K: Ord, V: Eq> Eq for Table<K, V> {}
 
 impl<K: Ord + Clone, V> Table<K, V> {
     pub fn get(&self, key: &K) -> Option<&V> {
-        self.rows.get(key)
+        self.rows.get(key).map(Box::as_ref)
     }
 
     /// Returns a mutable reference to a row, and marks the row as changed.
     pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
         let row = self.rows.get_mut(key)?;
-        self.touched.insert(key.clone());
+        self.touched.push(key.clone());
         Some(row)
     }
 
     /// Adds or replaces a row.
     pub fn insert(&mut self, key: K, row: V) {
-        self.touched.insert(key.clone());
-        self.rows.insert(key, row);
+        self.touched.push(key.clone());
+        self.rows.insert(key, Box::new(row));
     }
 
     pub fn clear(&mut self) {
@@ -52,14 +54,14 @@ impl<K: Ord + Clone, V> Table<K, V> {
     }
 
     pub fn remove(&mut self, key: &K) -> Option<V> {
-        let row = self.rows.remove(key)?;
-        self.touched.insert(key.clone());
+        let row = *self.rows.remove(key)?;
+        self.touched.push(key.clone());
         Some(row)
     }
 
     /// Adds a row from storage, without marking it as changed.
     pub fn load(&mut self, key: K, row: V) {
-        self.rows.insert(key, row);
+        self.rows.insert(key, Box::new(row));
     }
 
     pub fn contains(&self, key: &K) -> bool {
@@ -68,12 +70,12 @@ impl<K: Ord + Clone, V> Table<K, V> {
 
     /// Returns all rows in key order.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = (&K, &V)> {
-        self.rows.iter()
+        self.rows.iter().map(|(key, row)| (key, &**row))
     }
 
     /// Returns the rows with keys in a range.
     pub fn range(&self, range: impl RangeBounds<K>) -> impl DoubleEndedIterator<Item = (&K, &V)> {
-        self.rows.range(range)
+        self.rows.range(range).map(|(key, row)| (key, &**row))
     }
 
     /// Returns all keys in order.
@@ -83,7 +85,7 @@ impl<K: Ord + Clone, V> Table<K, V> {
 
     /// Returns all rows in key order, without their keys.
     pub fn values(&self) -> impl DoubleEndedIterator<Item = &V> {
-        self.rows.values()
+        self.rows.values().map(Box::as_ref)
     }
 
     pub fn len(&self) -> usize {
@@ -96,10 +98,20 @@ impl<K: Ord + Clone, V> Table<K, V> {
 
     /// Returns each changed key with its row (None if deleted), and resets change tracking.
     pub fn drain_touched(&mut self) -> impl Iterator<Item = (K, Option<&V>)> {
-        std::mem::take(&mut self.touched).into_iter().map(|key| {
-            let row = self.rows.get(&key);
+        self.touched.sort_unstable();
+        self.touched.dedup();
+        self.touched.drain(..).map(|key| {
+            let row = self.rows.get(&key).map(Box::as_ref);
             (key, row)
         })
+    }
+
+    pub(crate) fn is_touched(&self) -> bool {
+        !self.touched.is_empty()
+    }
+
+    pub(crate) fn forget_touched(&mut self) {
+        self.touched.clear();
     }
 }
 
