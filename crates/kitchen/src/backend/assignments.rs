@@ -203,5 +203,5 @@ pub(crate) fn lease_is_over(kitchen: &Kitchen) -> bool {
 /// Returns true if the assignment lease allows this pizza to be started. No lease is needed for a local order, or for an order that has
 /// already been started.
 pub(crate) fn lease_allows(kitchen: &Kitchen, pizza: &Pizza) -> bool {
-    !lease_is_over(kitchen) || !kitchen.orders.get(&pizza.order).is_some_and(Order::is_returnable)
+    !lease_is_over(kitchen) || !kitchen.orders.is_returnable(&pizza.order)
 }

@@ -26,9 +26,9 @@ pub(crate) fn can_take_pizza(kitchen: &Kitchen, device: &Device) -> bool {
 
 /// Returns true if the device works, and has a lane that is free or will become free without a person.
 pub(crate) fn can_use_lane(kitchen: &Kitchen, device: &Device) -> bool {
-    let is_usable = |lane: &Lane| is_lane_usable(kitchen, device, *lane);
-    let is_open = |lane: &Lane| !has_stopped_robot(kitchen, device, *lane);
-    let mut lanes = device.lanes.keys();
+    let is_usable = |(lane, state): (&Lane, &LaneState)| is_lane_usable(kitchen, device, *lane, state);
+    let is_open = |(lane, _): (&Lane, &LaneState)| !has_stopped_robot(kitchen, device, *lane);
+    let mut lanes = device.lanes.iter();
     is_operable(kitchen, device)
         && match &device.facts {
             // On a belt, an object in one lane is in the way of all others.
@@ -58,20 +58,24 @@ fn refuses_tasks(kitchen: &Kitchen, device: &Device) -> bool {
 
 /// Returns the number of the device's lanes that need a person.
 pub(crate) fn count_unusable_lanes(kitchen: &Kitchen, device: &Device) -> u32 {
-    let lanes = device.lanes.keys().filter(|_| kitchen.rules().counts_usable_devices());
-    lanes.filter(|lane| !is_lane_usable(kitchen, device, **lane) || has_stopped_robot(kitchen, device, **lane)).count()
-        as u32
+    let lanes = device.lanes.iter().filter(|_| kitchen.rules().counts_usable_devices());
+    lanes
+        .filter(|(lane, state)| {
+            !is_lane_usable(kitchen, device, **lane, state) || has_stopped_robot(kitchen, device, **lane)
+        })
+        .count() as u32
 }
 
 fn has_stopped_robot(kitchen: &Kitchen, device: &Device, lane: Lane) -> bool {
     !kitchen.obstructions.is_empty() && access::stays_taken(kitchen, &Place { device: device.id.clone(), lane })
 }
 
-fn is_lane_usable(kitchen: &Kitchen, device: &Device, lane: Lane) -> bool {
-    let state: &LaneState = &device.lanes[&lane];
+fn is_lane_usable(kitchen: &Kitchen, device: &Device, lane: Lane, state: &LaneState) -> bool {
     let Some(content) = state.content.filter(|_| state.blocked.is_none()) else { return state.blocked.is_none() };
-    let place = Place { device: device.id.clone(), lane };
-    if state.ride.is_some_and(|ride| ride.is_interrupted) || kitchen.removals.is_asked(&place) {
+    let place = || Place { device: device.id.clone(), lane };
+    if state.ride.is_some_and(|ride| ride.is_interrupted)
+        || (!kitchen.removals.is_empty() && kitchen.removals.is_asked(&place()))
+    {
         return false;
     }
     let needs_person = match content {
@@ -81,7 +85,7 @@ fn is_lane_usable(kitchen: &Kitchen, device: &Device, lane: Lane) -> bool {
             None => !device.facts.can(Action::Discard) && !device.facts.can(Action::Bake) && state.busy.is_empty(),
         },
     };
-    !needs_person || super::is_unsettled(kitchen, &place)
+    !needs_person || super::is_unsettled(kitchen, &place())
 }
 
 /// Returns false for a robot that passes its pizzas on through shelves, if those are full and no device empties them.

@@ -114,7 +114,7 @@ pub(crate) fn find_misfit(kitchen: &Kitchen, recipe: &Recipe) -> Option<Misfit> 
         return Some(misfit);
     }
     let ovens = || kitchen.devices.values().filter(|d| d.standing != Standing::Retired && d.facts.can(Action::Bake));
-    if ovens().next().is_none() || ovens().any(|oven| fits(kitchen, oven, recipe)) {
+    if ovens().any(|oven| oven.suits(recipe)) || ovens().next().is_none() {
         return None;
     }
     let ovens = || ovens().filter(|oven| oven.facts.layout.has_program(&recipe.oven_program));

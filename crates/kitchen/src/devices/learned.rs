@@ -14,7 +14,7 @@ use crate::ids::{DeviceId, Millis, RecipeId};
 use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
 use crate::vocabulary::Action;
-use crate::{Attempt, Kitchen};
+use crate::{Attempt, Kitchen, Rules};
 
 /// Limits for a measured pace, in thousandths.
 const PACE_MIN: u32 = 250;
@@ -87,19 +87,19 @@ pub struct Learned {
 }
 
 impl Learned {
-    fn learn(&mut self, recipe: Option<&RecipeId>, permille: u32) {
-        self.overall.learn(permille);
-        let Some(recipe) = recipe else { return };
-        if self.recipes.contains_key(recipe) || self.recipes.len() < RECIPES_MAX {
-            let new = Pace { seen: 0, variation: Variation::default(), ..self.overall };
-            self.recipes.entry(recipe.clone()).or_insert(new).learn(permille);
-        }
-    }
-
-    fn learn_variation(&mut self, recipe: Option<&RecipeId>, permille: u32) {
-        for pace in recipe.and_then(|id| self.recipes.get_mut(id)).into_iter().chain([&mut self.overall]) {
-            pace.variation.learn(permille, pace.mean);
-        }
+    /// Returns the overall pace and the recipe's pace after one more sample. The second is None if the recipe is not tracked.
+    fn compute_paces(&self, recipe: Option<&RecipeId>, permille: u32, rules: Rules) -> (Pace, Option<Pace>) {
+        let learn = |mut pace: Pace| {
+            pace.learn(permille);
+            if rules.learns_variation() {
+                pace.variation.learn(permille, pace.mean);
+            }
+            pace
+        };
+        let overall = learn(self.overall);
+        let new =
+            (self.recipes.len() < RECIPES_MAX).then_some(Pace { seen: 0, variation: Variation::default(), ..overall });
+        (overall, recipe.and_then(|id| self.recipes.get(id).copied().or(new)).map(learn))
     }
 
     /// Returns the pace for a recipe, falling back to the overall pace until there are enough samples.
@@ -160,17 +160,22 @@ pub(crate) fn learn_from_attempt(kitchen: &mut Kitchen, attempt: &Attempt) {
     for device in [Some(attempt.device.clone()), None] {
         let key = (device, action);
         let before = kitchen.learned.get(&key);
-        let new = || Learned {
-            overall: Pace { seen: 0, variation: Variation::default(), ..others },
-            recipes: BTreeMap::new(),
+        let new =
+            Learned { overall: Pace { seen: 0, variation: Variation::default(), ..others }, recipes: BTreeMap::new() };
+        let (overall, own) = before.unwrap_or(&new).compute_paces(recipe.as_ref(), permille, kitchen.rules());
+        let own = recipe.clone().zip(own);
+        let is_same = |before: &Learned| {
+            before.overall == overall && own.as_ref().is_none_or(|(id, pace)| before.recipes.get(id) == Some(pace))
         };
-        let mut learned = before.cloned().unwrap_or_else(new);
-        learned.learn(recipe.as_ref(), permille);
-        if kitchen.rules().learns_variation() {
-            learned.learn_variation(recipe.as_ref(), permille);
+        if before.is_some_and(is_same) {
+            continue;
         }
-        if before != Some(&learned) {
-            kitchen.learned.rows.insert(key, learned);
+        match kitchen.learned.rows.get_mut(&key) {
+            Some(learned) => {
+                learned.overall = overall;
+                learned.recipes.extend(own);
+            }
+            None => kitchen.learned.rows.insert(key, Learned { overall, recipes: own.into_iter().collect() }),
         }
     }
 }

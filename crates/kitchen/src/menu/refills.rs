@@ -77,6 +77,10 @@ impl Refill {
 }
 
 pub(crate) fn review_stock(kitchen: &mut Kitchen) {
+    if kitchen.refills.is_empty() && kitchen.stock.is_empty() && kitchen.devices.values().all(|d| d.hoppers.is_empty())
+    {
+        return;
+    }
     return_unsupplied_orders(kitchen);
     let due = list_due_refills(kitchen);
     for refill in kitchen.refills.keys().filter(|refill| !due.contains(refill)).cloned().collect::<Vec<_>>() {

@@ -81,6 +81,8 @@ pub(crate) struct Orders {
     rows: Table<OrderId, Order>,
     /// Derived from the rows.
     side_index: sides::SideIndex,
+    /// The orders that have an assignment. Derived from the rows.
+    assigned: BTreeSet<OrderId>,
     is_draining: bool,
     review_at: Option<Millis>,
     overdue_at: Option<Millis>,
@@ -131,7 +133,13 @@ impl Orders {
         self.review_at = self.review_at.min(Some(now));
     }
 
+    /// Returns true if the order can be handed back to the backend. A local order needs no search among all orders.
+    pub(crate) fn is_returnable(&self, id: &OrderId) -> bool {
+        self.assigned.contains(id) && self.get(id).is_some_and(Order::is_returnable)
+    }
+
     fn insert(&mut self, order: Order) {
+        self.assigned.extend(order.assignment.map(|_| order.id.clone()));
         self.side_index.update(&order);
         self.rows.insert(order.id.clone(), order);
     }
@@ -140,6 +148,7 @@ impl Orders {
     pub(crate) fn assign(&mut self, id: &OrderId, assignment: Assignment) {
         if let Some(order) = self.rows.get_mut(id) {
             order.assignment = Some(assignment);
+            self.assigned.insert(id.clone());
         }
     }
 
@@ -157,6 +166,7 @@ impl Orders {
 
     fn remove(&mut self, id: &OrderId) -> Option<Order> {
         self.side_index.remove(id);
+        self.assigned.remove(id);
         self.rows.remove(id)
     }
 }

@@ -73,6 +73,7 @@ impl Orders {
 
     /// Builds the index after the rows have been loaded.
     pub(crate) fn derive(&mut self) {
+        self.assigned = self.values().filter_map(|order| order.assignment.map(|_| order.id.clone())).collect();
         self.rows.values().for_each(|order| self.side_index.update(order));
     }
 }

@@ -47,14 +47,17 @@ fn has_recipe(kitchen: &Kitchen, pizza: &Pizza, recipe: &Recipe) -> bool {
 }
 
 /// Returns the reason why no oven can bake the recipe, and the kitchen time from which this is worth an incident.
-fn find_cause(kitchen: &Kitchen, recipe: &Recipe) -> Option<(Misfit, Millis)> {
+fn find_cause(kitchen: &Kitchen, recipe: &Recipe, has_layout: bool) -> Option<(Misfit, Millis)> {
     if let Some(misfit) = devices::find_misfit(kitchen, recipe) {
         return Some((misfit, 0));
     }
     let find_since =
         || list_unbaked(kitchen, recipe).filter(|pizza| !pizza.is_scheduled).map(|pizza| pizza.since).min();
-    if let Some(misfit) = devices::find_missing_path(kitchen, recipe, true) {
+    if has_layout && let Some(misfit) = devices::find_missing_path(kitchen, recipe, true) {
         return Some((misfit, find_since()? + OVEN_WAIT_MS));
+    }
+    if kitchen.devices.values().all(|device| device.chamber_c.is_none()) {
+        return None;
     }
     // The kitchen's status already reports ovens that are down or preheating.
     let ovens =
@@ -75,8 +78,9 @@ fn list_stranded(kitchen: &Kitchen) -> Vec<(Stranded, Millis)> {
     if !kitchen.rules().reports_stranded_orders() {
         return Vec::new();
     }
+    let has_layout = devices::has_layout(kitchen);
     let find = |recipe: &Recipe| {
-        let (cause, report_at) = find_cause(kitchen, recipe)?;
+        let (cause, report_at) = find_cause(kitchen, recipe, has_layout)?;
         let mut seen = BTreeSet::new();
         let orders = list_unbaked(kitchen, recipe).map(|pizza| &pizza.order).filter(|id| seen.insert(*id));
         let orders: Vec<OrderId> = orders.take(NAMED_MAX).cloned().collect();

@@ -111,12 +111,13 @@ fn list_restraints<'k>(
 
 /// Returns true if the device must get no task but `home`.
 pub(crate) fn is_immobilized(kitchen: &Kitchen, id: &DeviceId) -> bool {
-    list_restraints(kitchen, id).next().is_some()
+    !kitchen.obstructions.is_empty() && list_restraints(kitchen, id).next().is_some()
 }
 
 /// Like `is_immobilized`, but only if the stopped robot is not about to leave.
 pub(crate) fn stays_immobilized(kitchen: &Kitchen, id: &DeviceId) -> bool {
-    list_restraints(kitchen, id).any(|(gripper, it)| !work::is_leaving(kitchen, gripper, it))
+    !kitchen.obstructions.is_empty()
+        && list_restraints(kitchen, id).any(|(gripper, it)| !work::is_leaving(kitchen, gripper, it))
 }
 
 /// Returns the expected time until an oven's only door is free for another load. It is 0 only if the door is free now.

@@ -11,7 +11,7 @@ use crate::{Action, Device, Kitchen, backend, devices, menu, orders, work};
 
 /// Returns the queued pizzas that are allowed to start, most urgent first.
 pub(super) fn list_startable(kitchen: &Kitchen) -> impl Iterator<Item = &Pizza> {
-    let ovens = list_usable_ovens(kitchen);
+    let ovens = if kitchen.pizzas.queue().is_empty() { Vec::new() } else { list_usable_ovens(kitchen) };
     // This runs for every log entry, so each pizza is looked up only once.
     let queued = kitchen.pizzas.queue().iter().filter_map(|(_, _, id)| kitchen.pizzas.get(id));
     queued.filter(move |pizza| {
@@ -37,9 +37,9 @@ pub(super) fn has_oven_for(kitchen: &Kitchen, pizza: &Pizza) -> bool {
 fn list_usable_ovens(kitchen: &Kitchen) -> Vec<&Device> {
     // A conveyor may not be able to bake every recipe, so in a kitchen with a conveyor, consider only the ovens that are available now.
     // This prevents a pizza from holding up the queue when no available oven can bake it.
-    let is_usable = |d: &Device| {
-        (kitchen.is_available(d) && !conveyor::may_have_untracked_object(kitchen, d)) || !kitchen.devices.has_conveyor()
-    };
+    let has_conveyor = kitchen.devices.has_conveyor();
+    let is_usable =
+        |d: &Device| !has_conveyor || (kitchen.is_available(d) && !conveyor::may_have_untracked_object(kitchen, d));
     match devices::find_available_paths(kitchen) {
         Some(paths) => paths.list_ovens().into_iter().filter(|d| is_usable(d)).collect(),
         None => kitchen.devices.values().filter(|d| d.facts.can(Action::Bake) && is_usable(d)).collect(),

@@ -38,10 +38,11 @@ pub(super) fn unload_baked(kitchen: &mut Kitchen) {
         let Some(slot) = pizza.oven.clone().filter(|slot| !off_limits::is_off_limits(kitchen, slot)) else { continue };
         let only_baked = |a: &AttemptId| a.task == TaskId { pizza: pizza.id, job: Job::Bake };
         let untouched = kitchen.devices.lane(&slot).is_some_and(|l| l.busy.iter().all(only_baked));
-        let Some(recipe) = super::recipe_of(kitchen, &pizza).filter(|_| untouched) else { continue };
-        let Some(gripper) = unloader(kitchen, &pizza, &recipe) else { continue };
+        let Some(recipe) = kitchen.recipes.for_pizza(&pizza).filter(|_| untouched) else { continue };
+        let Some(gripper) = unloader(kitchen, &pizza, recipe) else { continue };
+        let transfer_ms = recipe.transfer_ms;
         exits::take_exit(kitchen, pizza.id, &gripper.device, kitchen.now());
-        let start = start_unload(kitchen, vec![gripper, slot], recipe.transfer_ms);
+        let start = start_unload(kitchen, vec![gripper, slot], transfer_ms);
         work::open_attempt(kitchen, pizza.id, start);
         orders::apply_pizza_input(kitchen, pizza.id, Input::UnloadOpened);
     }

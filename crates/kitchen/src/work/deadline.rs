@@ -61,7 +61,7 @@ pub(crate) fn handle_deadlines(kitchen: &mut Kitchen) -> Result<Reply, Denial> {
 /// Returns all deadlines. Pizzas in the queue have none, so the number of deadlines depends on the number of devices and not
 /// on the number of orders.
 fn deadlines(kitchen: &Kitchen) -> Vec<(Millis, Due)> {
-    let mut all = Vec::new();
+    let mut all = Vec::with_capacity(2 * kitchen.devices.len());
     kitchen.attempts.values().for_each(|a| attempt_deadlines(a, &mut all));
     kitchen.pizzas.list_active().for_each(|p| pizza_deadlines(kitchen, p, &mut all));
     kitchen.devices.values().for_each(|d| device_deadlines(d, &mut all));

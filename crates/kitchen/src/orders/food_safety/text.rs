@@ -22,6 +22,10 @@ pub fn csv<'a>(fields: impl IntoIterator<Item = &'a str>) -> String {
         if n > 0 {
             line.push(',');
         }
+        if field.bytes().all(|byte| matches!(byte, b' '..=b'~') && !matches!(byte, b',' | b'"')) {
+            line.push_str(field);
+            continue;
+        }
         let plain: String = field.chars().map(|c| if c.is_control() { ' ' } else { c }).collect();
         if plain.contains([',', '"']) {
             line.push('"');
@@ -107,7 +111,7 @@ pub fn celsius(dc: i32) -> String {
 }
 
 fn sha256(text: &str) -> String {
-    Sha256::digest(text.as_bytes()).iter().map(|byte| format!("{byte:02x}")).collect()
+    format!("{:x}", Sha256::digest(text.as_bytes()))
 }
 
 #[cfg(test)]

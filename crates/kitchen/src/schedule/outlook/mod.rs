@@ -110,7 +110,7 @@ impl StoredOutlook {
 /// Starts the loads and preparations that are due.
 pub(super) fn follow_outlook(kitchen: &mut Kitchen) {
     let ready: Vec<PizzaId> = load::ready_to_load(kitchen).iter().map(|pizza| pizza.id).collect();
-    if !status::can_bake_and_finish(kitchen) || (kitchen.pizzas.queue().is_empty() && !has_pizza_in_gripper(kitchen)) {
+    if (kitchen.pizzas.queue().is_empty() && !has_pizza_in_gripper(kitchen)) || !status::can_bake_and_finish(kitchen) {
         return kitchen.outlook.clear();
     }
     if !exits::has_trusted_robot(kitchen) {
@@ -181,14 +181,15 @@ fn list_next_pizzas(kitchen: &Kitchen) -> Vec<&Pizza> {
     let planned = if devices::has_layout(kitchen) { PLANNED_IN_LAYOUT } else { PLANNED };
     let count = planned.max(kitchen.status().prep.up as usize).min(LOOK_AHEAD);
     let mut waiting = prep::list_startable(kitchen);
-    let mut next: Vec<&Pizza> = waiting.by_ref().take(count).collect();
+    let mut next: Vec<&Pizza> = Vec::with_capacity(count + planned / 2);
+    next.extend(waiting.by_ref().take(count));
     let last = next.last().map(|pizza| pizza.id.order);
     next.extend(waiting.by_ref().take(planned / 2).take_while(|pizza| Some(pizza.id.order) == last));
     // If an oven can't bake any of the selected pizzas, add some that it can bake, so that it does not sit idle.
-    for oven in kitchen.devices.values().filter(|d| d.facts.can(Action::Bake) && kitchen.is_available(d)) {
+    for oven in kitchen.devices.values().filter(|d| d.facts.can(Action::Bake)) {
         let suits =
             |pizza: &&Pizza| kitchen.recipes.for_pizza(pizza).is_some_and(|r| devices::may_bake(kitchen, oven, r));
-        if next.len() >= count && !next.iter().any(suits) {
+        if next.len() >= count && !next.iter().any(suits) && kitchen.is_available(oven) {
             next.extend(prep::list_startable(kitchen).take(LOOK_AHEAD).filter(suits).take(2));
             next.sort_by_key(|pizza| queue_key(pizza));
         }

@@ -125,7 +125,8 @@ pub(crate) fn forecast_order(kitchen: &Kitchen, id: &OrderId) -> Option<Quote> {
 fn add_pizzas_ahead<'k>(kitchen: &'k Kitchen, survey: &mut Survey<'k>, last: QueueKey) -> usize {
     let queues =
         [kitchen.pizzas.queue().iter(), kitchen.pizzas.announced().iter(), kitchen.pizzas.unannounced().iter()];
-    let keys: Vec<&QueueKey> = queues.into_iter().flat_map(|keys| keys.take_while(|key| **key < last)).collect();
+    let mut keys: Vec<&QueueKey> = Vec::with_capacity(queues.iter().map(ExactSizeIterator::len).sum());
+    queues.into_iter().for_each(|queue| keys.extend(queue.take_while(|key| **key < last)));
     let count = keys.len().min(LOOK_AHEAD);
     // Pick groups of consecutive pizzas rather than single ones, so that a repeating pattern of recipes does not bias the sample.
     let sample = (0..count).map(|n| keys[n / 8 * 8 * keys.len() / count + n % 8]);
