@@ -14,10 +14,6 @@ use crate::{Bake, Exit, Job, Line, Ms, Time, Wait};
 /// A pizza is prepared this long before it is due to be loaded, in case a message is delayed.
 const AHEAD_MS: Ms = 3_000;
 
-/// When a time and an index are packed into one integer, the index occupies this many low bits. Packing makes it possible to find the
-/// earliest time and its index without branching.
-const INDEX_BITS: u32 = 20;
-
 /// An element of a plan. A plan lists each job once.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Step {
@@ -151,7 +147,7 @@ impl<'l> Timeline<'l> {
     }
 
     /// Books a step, assuming that every task takes its mean time.
-    #[inline]
+    #[inline(always)]
     pub fn book_step(&mut self, step: &Step) -> Option<Passage> {
         self.bookings += 1;
         self.book(&self.line.jobs[step.job], step, Default::default())
@@ -165,7 +161,10 @@ impl<'l> Timeline<'l> {
         }
         let hold_until = step.hold_until;
         let (recipe, exit) = (&self.line.recipes[job.recipe], self.exits[job.recipe]);
-        let gripper = job.gripper.or_else(|| find_earliest(&self.grippers, |n| recipe.preps[n].is_some()))?;
+        let gripper = match job.gripper {
+            Some(gripper) => gripper,
+            None => find_earliest(&self.grippers, |n| recipe.preps[n].is_some())?,
+        };
         let slot = find_earliest(&self.slots, |n| recipe.bakes[self.line.slots[n].oven].is_some())?;
         let (prep, bake) = (recipe.preps[gripper]?, recipe.bakes[self.line.slots[slot].oven]?);
         let (gripper_at, slot_at) = (self.grippers[gripper], self.slots[slot]);
@@ -221,15 +220,12 @@ impl<'l> Timeline<'l> {
     }
 }
 
-#[inline]
+#[inline(always)]
 fn find_earliest(times: &[Ms], suits: impl Fn(usize) -> bool) -> Option<usize> {
     let all = || times.iter().copied().enumerate();
-    // Fast path: the device that is free earliest is usually suitable, and it is faster to find that device without applying the `suits`
-    // filter.
-    let key = all().fold(Ms::MAX, |least, (n, at)| least.min(at << INDEX_BITS | n as Ms));
-    let earliest = Some(((key & ((1 << INDEX_BITS) - 1)) as usize, key >> INDEX_BITS));
-    let earliest = earliest.filter(|(n, _)| *n < times.len() && suits(*n));
-    let (n, at) = earliest.or_else(|| all().filter(|(n, _)| suits(*n)).min_by_key(|(_, at)| *at))?;
+    // The device that is free earliest is usually suitable, and it is faster to find that device without the `suits` filter.
+    let (n, at) = all().reduce(|least, next| std::hint::select_unpredictable(next.1 < least.1, next, least))?;
+    let (n, at) = if suits(n) { (n, at) } else { all().filter(|(n, _)| suits(*n)).min_by_key(|(_, at)| *at)? };
     (at < NEVER).then_some(n)
 }
 
