@@ -1,5 +1,6 @@
 //! HTTP between the replicas: the client, the server and their messages.
 
+mod commits;
 pub mod crash;
 pub mod messages;
 pub mod network;

@@ -9,10 +9,13 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 use axum::http::request::Builder as RequestBuilder;
+use futures::Stream;
+use futures::future::BoxFuture;
+use futures::stream::BoxStream;
 use openraft::OptionalSend;
 use openraft::alias::SnapshotOf;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout as RpcTimeout, Unreachable};
-use openraft::network::{RPCOption, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
+use openraft::network::{RPCOption, RPCTypes, RaftNetworkFactory, RaftNetworkV2, stream_append_sequential};
 use openraft::raft::{
     AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
     VoteRequest, VoteResponse,
@@ -26,6 +29,7 @@ use tokio_util::io::ReaderStream;
 use brigade_kitchen::NodeId;
 use brigade_net::tls::PeerHttp;
 
+use super::commits::merge_commits;
 use super::messages::{AppendResponse, Ballot};
 use super::timeout::AdaptiveTimeout;
 use super::wire::{self, Refused};
@@ -433,6 +437,17 @@ impl RaftNetworkV2<Types> for PeerClient {
         self.check_acknowledgement(&request, &response)
             .map_err(|refused| Unreachable::new(&PeerRequestError::Refused(refused)))?;
         Ok(response)
+    }
+
+    fn stream_append<'s, S>(
+        &'s mut self,
+        requests: S,
+        option: RPCOption,
+    ) -> BoxFuture<'s, Result<BoxStream<'s, Result<AppendResult<Types>, RPCError<Types>>>, RPCError<Types>>>
+    where
+        S: Stream<Item = AppendEntriesRequest<Types>> + OptionalSend + Unpin + 'static,
+    {
+        stream_append_sequential(self, merge_commits(requests), option)
     }
 
     async fn vote(
