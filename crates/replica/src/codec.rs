@@ -12,8 +12,12 @@ use brigade_kitchen::rows::from_message_pack;
 /// Version byte at the start of every record. Readers reject any other version.
 const VERSION: u8 = 1;
 
+/// Most records fit into a buffer of this size, which then need not grow.
+const RECORD_BYTES: usize = 512;
+
 pub(crate) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
-    let mut bytes = vec![VERSION];
+    let mut bytes = Vec::with_capacity(RECORD_BYTES);
+    bytes.push(VERSION);
     rmp_serde::encode::write_named(&mut bytes, value).expect("records contain only types that MessagePack supports");
     bytes
 }

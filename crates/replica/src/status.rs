@@ -77,21 +77,28 @@ impl Status {
     pub(crate) fn of(metrics: &RaftMetrics) -> Self {
         let membership = &metrics.membership_config;
         let address = |id: &NodeId| membership.get_node(id).map_or(String::new(), |peer| peer.peer.clone());
-        let matched = metrics.replication.iter().flatten();
-        Self {
-            role: role(metrics),
-            term: metrics.current_term,
+        let mut status = Self {
             leader: leader(metrics),
-            last_log: metrics.last_log_index,
-            committed: metrics.local_committed.map(|id| id.index),
-            applied: metrics.last_applied.map(|id| id.index),
-            snapshot: metrics.snapshot.map(|id| id.index),
-            purged: metrics.purged.map(|id| id.index),
             voters: membership.voter_ids().map(|id| (id, address(&id))).collect(),
             learners: membership.membership().non_write_voter_ids().map(|id| (id, address(&id))).collect(),
-            millis_since_quorum_ack: metrics.last_quorum_acked.map(|at| at.elapsed().as_millis() as u64),
-            matched: matched.map(|(id, log_id)| (*id, log_id.map(|at| at.index))).collect(),
-        }
+            ..Self::default()
+        };
+        status.copy_progress(metrics);
+        status
+    }
+
+    /// Copies everything but the leader and the members. Each entry changes the metrics several times.
+    fn copy_progress(&mut self, metrics: &RaftMetrics) {
+        self.role = role(metrics);
+        self.term = metrics.current_term;
+        self.last_log = metrics.last_log_index;
+        self.committed = metrics.local_committed.map(|id| id.index);
+        self.applied = metrics.last_applied.map(|id| id.index);
+        self.snapshot = metrics.snapshot.map(|id| id.index);
+        self.purged = metrics.purged.map(|id| id.index);
+        self.millis_since_quorum_ack = metrics.last_quorum_acked.map(|at| at.elapsed().as_millis() as u64);
+        let matched = metrics.replication.iter().flatten();
+        self.matched = matched.map(|(id, log_id)| (*id, log_id.map(|at| at.index))).collect();
     }
 }
 
@@ -141,7 +148,11 @@ pub(crate) async fn follow(
             (!is_same).then(|| now.clone())
         };
         if let Some(now) = changed {
-            status.send_replace(Status::of(&now));
+            if before.is_some_and(|before| has_same_members(&before, &now)) {
+                status.send_modify(|status| status.copy_progress(&now));
+            } else {
+                status.send_replace(Status::of(&now));
+            }
             match &now.running_state {
                 Err(openraft::errors::Fatal::Stopped) => return,
                 Err(error) => return fatal.raise(format!("raft: {error}")),
@@ -161,7 +172,11 @@ pub(crate) async fn follow(
 fn is_same_status(one: &RaftMetrics, other: &RaftMetrics) -> bool {
     let of = |m: &RaftMetrics| {
         let log = (m.last_log_index, m.local_committed, m.last_applied, m.snapshot, m.purged);
-        (m.running_state.is_ok(), m.state, m.current_term, m.current_leader, log)
+        (m.running_state.is_ok(), m.state, m.current_term, log)
     };
-    of(one) == of(other) && one.membership_config == other.membership_config && one.replication == other.replication
+    of(one) == of(other) && has_same_members(one, other) && one.replication == other.replication
+}
+
+fn has_same_members(one: &RaftMetrics, other: &RaftMetrics) -> bool {
+    one.current_leader == other.current_leader && one.membership_config == other.membership_config
 }

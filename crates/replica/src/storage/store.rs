@@ -5,6 +5,7 @@
 
 use std::io;
 use std::path::Path;
+use std::sync::LazyLock;
 
 use rocksdb::{
     BlockBasedOptions, Cache, ColumnFamily, ColumnFamilyDescriptor, DB, DBCompressionType, DBRecoveryMode,
@@ -91,7 +92,8 @@ impl Store {
 
     /// Reads a value from any column family.
     pub fn get(&self, cf: &str, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
-        self.failing("read", self.db.get_cf(self.cf(cf), key))
+        static OPTIONS: LazyLock<ReadOptions> = LazyLock::new(ReadOptions::default);
+        self.failing("read", self.db.get_cf_opt(self.cf(cf), key, &OPTIONS))
     }
 
     /// Reads a record from `meta`.
