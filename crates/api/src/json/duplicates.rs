@@ -7,9 +7,16 @@ use std::fmt;
 use serde::de::{Error, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
-/// Checks the syntax and the keys of a document.
-pub(super) fn check_keys(bytes: &[u8]) -> Result<(), serde_json::Error> {
-    serde_json::from_slice(bytes).map(|Checked| ())
+/// Up to this number of keys, a list is searched faster than a set.
+const LISTED_KEYS_MAX: usize = 24;
+
+/// Checks the encoding, the syntax and the keys of a document, and returns its text.
+pub(super) fn check_keys(bytes: &[u8]) -> Result<&str, serde_json::Error> {
+    match str::from_utf8(bytes) {
+        Ok(text) => serde_json::from_str(text).map(|Checked| text),
+        // `from_slice` checks each string by itself. That is slower, but its error names the line.
+        Err(error) => serde_json::from_slice(bytes).and_then(|Checked| Err(Error::custom(error))),
+    }
 }
 
 /// Any value without duplicate keys. It is its own visitor.
@@ -32,10 +39,16 @@ impl<'de> Visitor<'de> for Checked {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self, A::Error> {
-        let mut keys = BTreeSet::new();
+        let mut first_keys = Vec::with_capacity(LISTED_KEYS_MAX);
+        let mut other_keys = BTreeSet::new();
         while let Some(Key(key)) = map.next_key()? {
-            if let Some(key) = keys.replace(key) {
+            if first_keys.contains(&key) || other_keys.contains(&key) {
                 return Err(A::Error::custom(format!("duplicate field `{key:.100}`: merge it with its repetition")));
+            }
+            if first_keys.len() < LISTED_KEYS_MAX {
+                first_keys.push(key);
+            } else {
+                other_keys.insert(key);
             }
             map.next_value::<Self>()?;
         }
@@ -69,5 +82,19 @@ impl<'de> Visitor<'de> for Checked {
 
     fn visit_str<E>(self, _: &str) -> Result<Self, E> {
         Ok(self)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn duplicate_is_found_at_any_position_of_large_object() {
+        let count = 2 * LISTED_KEYS_MAX;
+        let members: String = (0..count).map(|n| format!("\"k{n}\":0,")).collect();
+        for last in 0..=count {
+            assert_eq!(check_keys(format!("{{{members}\"k{last}\":0}}").as_bytes()).is_ok(), last == count);
+        }
     }
 }

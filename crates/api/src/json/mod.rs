@@ -25,9 +25,9 @@ const MENDED_FIELDS_MAX: usize = 48;
 pub fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Error> {
     let bytes = &surrogates::replace_unpaired(skip_mark(bytes));
     // Deep nesting is valid JSON, so it is an error of the data and not of the syntax.
-    duplicates::check_keys(bytes)
+    let text = duplicates::check_keys(bytes)
         .map_err(|error| if error_text::is_too_deep(&error.to_string()) { Error::custom(error) } else { error })?;
-    serde_json::from_slice(bytes).or_else(|_| convert_edited(serde_json::from_slice(bytes)?, bytes))
+    serde_json::from_str(text).or_else(|_| convert_edited(serde_json::from_str(text)?, bytes))
 }
 
 /// Converts a document that has been parsed from `original`, and perhaps edited. An error names the line in the original.

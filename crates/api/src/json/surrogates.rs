@@ -6,6 +6,10 @@ const REPLACEMENT: &[u8] = br"\ufffd";
 
 /// Replaces each escaped surrogate that has no partner. All positions stay the same.
 pub(super) fn replace_unpaired(json: &[u8]) -> Cow<'_, [u8]> {
+    // `contains` searches many bytes at a time.
+    if !json.contains(&b'\\') {
+        return Cow::Borrowed(json);
+    }
     let (mut repaired, mut at) = (Cow::Borrowed(json), 0);
     while let Some(distance) = json.get(at..).and_then(|rest| rest.iter().position(|byte| *byte == b'\\')) {
         at += distance;
