@@ -70,8 +70,8 @@ pub fn query<T: DeserializeOwned>(uri: &Uri) -> Result<T, Fault> {
 }
 
 /// Reads the headers and the body of a request.
-pub async fn body<S: Send + Sync>(request: Request, state: &S) -> Result<(HeaderMap, Bytes), Fault> {
-    let headers = request.headers().clone();
+pub async fn body<S: Send + Sync>(mut request: Request, state: &S) -> Result<(HeaderMap, Bytes), Fault> {
+    let headers = std::mem::take(request.headers_mut());
     let bytes = Bytes::from_request(request, state).await.map_err(|e| Fault::TooLarge(e.to_string()))?;
     Ok((headers, bytes))
 }

@@ -31,6 +31,6 @@ pub use extract::{Fault, bearer, last_event_id, page_limit, parse_json};
 pub use host::is_allowed_host;
 pub use problem::{Document, ProblemKind, TYPE_PREFIX};
 pub use proxy::{is_listed_origin, locate_order};
-pub use serve::{Limits, Peer, serve, serve_with};
+pub use serve::{Limits, Peer, StayConnected, serve, serve_with};
 pub use stream::{IDLE, event_stream};
 pub use timestamp::Timestamp;

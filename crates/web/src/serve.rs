@@ -10,11 +10,12 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use axum::Router;
+use futures::{FutureExt, TryFutureExt};
 use hyper::Request;
-use hyper::body::{Body, Incoming};
+use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::{Service, service_fn};
-use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
@@ -24,6 +25,9 @@ use tokio_util::task::TaskTracker;
 
 use brigade_net::listener::{Listener, Owner, Slot};
 use brigade_net::tls::Acceptor;
+
+use keep_alive::KeepAlive;
+pub use keep_alive::StayConnected;
 
 /// TLS handshake timeout. A connection counts towards `connections_max` even before its handshake is complete.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -111,15 +115,19 @@ async fn connection(
     limits: Limits,
     stop: CancellationToken,
 ) {
+    let keep_alive = KeepAlive::default();
+    let timer = keep_alive.clone();
     let service = TowerToHyperService::new(router);
     let service = service_fn(move |mut request: Request<Incoming>| {
         slot.assign_owner(Owner::Anonymous);
         request.extensions_mut().insert(Peer(slot.address()));
         request.extensions_mut().insert(slot.clone());
-        keep_alive::settle_body(!request.body().is_end_stream(), service.call(request))
+        let keep_alive = keep_alive.clone();
+        let response = service.call(request.map(|body| keep_alive.watch_body(body)));
+        response.and_then(|response| keep_alive.settle_response(response).map(Ok))
     });
     let mut builder = http1::Builder::new();
-    builder.timer(TokioTimer::new()).header_read_timeout(limits.header_read);
+    builder.timer(timer).header_read_timeout(limits.header_read);
     // Reject oversized headers with status 431. This limits memory use: a thousand oversized requests consume megabytes rather than
     // gigabytes.
     builder.max_headers(64).max_buf_size(HEAD_BYTES_MAX);

@@ -1,5 +1,6 @@
 //! The exchange endpoint for kitchens in pull mode.
 
+use axum::Extension;
 use axum::Json as JsonBody;
 use axum::extract::State;
 use serde::Deserialize;
@@ -10,6 +11,7 @@ use crate::store::{Holder, Role};
 use crate::{Backend, Waiting};
 use brigade_protocol as protocol;
 use brigade_protocol::envelope::{AnswerEnvelope, RequestEnvelope};
+use brigade_web::StayConnected;
 
 use super::extract::{Id, Json, Query, forbidden};
 use super::guard::check_again;
@@ -42,13 +44,13 @@ pub async fn exchange(
     Id(kitchen): Id<protocol::Id>,
     Query(query): Query<ExchangeQuery>,
     Json(request): Json<RequestEnvelope>,
-) -> Result<JsonBody<AnswerEnvelope>, Problem> {
+) -> Result<(Extension<StayConnected>, JsonBody<AnswerEnvelope>), Problem> {
     refuse_others(&caller.holder, &kitchen)?;
     let place = backend.limits.exchanges.take(caller.key());
     let waiting = if place.is_some() { Waiting::UpTo(query.wait_ms) } else { Waiting::No };
     let answer = backend.exchange_envelopes(&kitchen, &request, waiting).await?;
     check_again(&backend, &caller).await?;
-    Ok(JsonBody(answer))
+    Ok((Extension(StayConnected::default()), JsonBody(answer)))
 }
 
 pub(super) fn refuse_others(caller: &Holder, kitchen: &protocol::Id) -> Result<(), Problem> {

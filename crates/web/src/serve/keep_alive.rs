@@ -1,15 +1,93 @@
-//! Tells a client when its connection ends after a response.
+//! Decides how long a connection lasts after a response, and tells the client if it ends at once.
 
-/// Lets hyper dispose of an unread request body before it sends the response.
-///
-/// hyper skips such a body if all of it has arrived, and ends the connection otherwise. It can only announce that with `Connection: close`
-/// if it decides first. A client that is not told would send its next request over the same connection, and lose it.
-pub(super) async fn settle_body<T>(has_body: bool, handler: impl Future<Output = T>) -> T {
-    let response = handler.await;
-    if has_body {
-        tokio::task::yield_now().await;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::task::{Context, Poll, ready};
+use std::time::{Duration, Instant};
+
+use axum::response::Response;
+use hyper::body::{Body, Bytes, Frame, Incoming, SizeHint};
+use hyper::rt::{Sleep, Timer};
+use hyper_util::rt::TokioTimer;
+
+/// How much longer a connection may be idle after a response with `StayConnected`.
+const EXTRA_IDLE: Duration = Duration::from_secs(60);
+
+/// An extension for the response to an authenticated client that will soon call again. It saves that client a TLS handshake.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct StayConnected;
+
+/// The state of one connection, and hyper's timer for it. Clones share the state.
+#[derive(Clone, Default)]
+pub(super) struct KeepAlive(Arc<State>);
+
+#[derive(Default)]
+struct State {
+    is_body_read: AtomicBool,
+    stays_connected: AtomicBool,
+}
+
+/// A request body that records when it has been read.
+pub(super) struct WatchedBody(Incoming, KeepAlive);
+
+impl KeepAlive {
+    pub fn watch_body(&self, body: Incoming) -> WatchedBody {
+        self.0.is_body_read.store(body.is_end_stream(), Relaxed);
+        WatchedBody(body, self.clone())
     }
-    response
+
+    /// Lets hyper dispose of an unread request body before it sends the response.
+    ///
+    /// hyper skips such a body if all of it has arrived, and ends the connection otherwise. It can only announce that with `Connection: close`
+    /// if it decides first. A client that is not told would send its next request over the same connection, and lose it.
+    pub async fn settle_response(self, response: Response) -> Response {
+        self.0.stays_connected.store(response.extensions().get::<StayConnected>().is_some(), Relaxed);
+        if !self.0.is_body_read.load(Relaxed) {
+            tokio::task::yield_now().await;
+        }
+        response
+    }
+}
+
+/// With HTTP/1.1, hyper times only the wait for a request's headers.
+impl Timer for KeepAlive {
+    fn sleep(&self, duration: Duration) -> Pin<Box<dyn Sleep>> {
+        self.sleep_until(self.now() + duration)
+    }
+
+    fn sleep_until(&self, deadline: Instant) -> Pin<Box<dyn Sleep>> {
+        TokioTimer::new().sleep_until(if self.0.stays_connected.load(Relaxed) {
+            deadline + EXTRA_IDLE
+        } else {
+            deadline
+        })
+    }
+
+    fn now(&self) -> Instant {
+        TokioTimer::new().now()
+    }
+}
+
+impl Body for WatchedBody {
+    type Data = Bytes;
+    type Error = hyper::Error;
+
+    fn poll_frame(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<hyper::Result<Frame<Bytes>>>> {
+        let Self(body, KeepAlive(state)) = &mut *self;
+        let frame = ready!(Pin::new(&mut *body).poll_frame(context));
+        state.is_body_read.store(body.is_end_stream(), Relaxed);
+        Poll::Ready(frame)
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.0.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.0.size_hint()
+    }
 }
 
 #[cfg(test)]
@@ -53,6 +131,21 @@ mod tests {
                 assert!(head.contains("connection: close"), "{head}");
             }
         }
+    }
+
+    #[tokio::test]
+    async fn connection_that_stays_outlasts_idle_timeout() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        let router = Router::new().route("/200", post(async || axum::Extension(super::StayConnected)));
+        let limits = Limits { header_read: std::time::Duration::from_secs(2), ..Limits::default() };
+        tokio::spawn(serve(listener, router, limits, CancellationToken::new()));
+        let mut staying = TcpStream::connect(address).await.unwrap();
+        send(&mut staying, 200, "\r\n").await;
+        let mut ordinary = TcpStream::connect(address).await.unwrap();
+        send(&mut ordinary, 404, "\r\n").await;
+        ordinary.read_to_end(&mut Vec::new()).await.unwrap();
+        send(&mut staying, 200, "\r\n").await;
     }
 
     /// Otherwise each refusal of an overloaded server would cost it another TLS handshake.

@@ -16,6 +16,9 @@ use super::Options;
 /// Response timeout, in addition to the long-poll duration. It gives the backend ample time to access its database.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// Longer than the pause between a busy kitchen's reports, and shorter than the minute after which many proxies close a connection.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(50);
+
 /// Maximum size of a response, in bytes. This is enough for several thousand orders.
 const ANSWER_BYTES_MAX: usize = 8 << 20;
 
@@ -68,7 +71,7 @@ impl BackendClient {
     /// Creates a client that initially uses the first backend instance.
     pub fn new(options: &Options, kitchen: &str) -> Self {
         let builder = options.dialer.http().redirect(reqwest::redirect::Policy::none());
-        let builder = builder.pool_idle_timeout(Duration::from_secs(30));
+        let builder = builder.pool_idle_timeout(IDLE_TIMEOUT);
         let client = builder.build().expect("the options of the HTTP client are valid");
         let urls = options.urls.iter().map(|url| url.trim_end_matches('/').to_owned()).collect();
         Self { client, urls, present: AtomicUsize::new(0), kitchen: kitchen.to_owned(), token: options.token.clone() }
