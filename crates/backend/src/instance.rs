@@ -34,7 +34,19 @@ const STREAMS_MAX: usize = 10_000;
 
 /// One backend instance. Clones share its state.
 #[derive(Clone)]
-pub struct Backend {
+pub struct Backend(Arc<Parts>);
+
+impl std::ops::Deref for Backend {
+    type Target = Parts;
+
+    fn deref(&self) -> &Parts {
+        &self.0
+    }
+}
+
+/// The parts share one reference count, because the router clones the backend several times for each request.
+#[non_exhaustive]
+pub struct Parts {
     pub(crate) core: Arc<Core>,
     pub(crate) signals: ChangeSignals,
     pub(crate) kitchens: Arc<Kitchens>,
@@ -140,7 +152,7 @@ impl Backend {
             caught_up_wall: Default::default(),
         });
         let (streams, limits) = (Arc::new(Semaphore::new(STREAMS_MAX)), Arc::new(Limits::new(core.options())));
-        Self {
+        Self(Arc::new(Parts {
             core,
             signals,
             kitchens,
@@ -157,7 +169,7 @@ impl Backend {
             limits,
             webhook_sender,
             stop,
-        }
+        }))
     }
 
     /// Runs the periodic work until `stop` is cancelled. `dialer` is used to connect to kitchens that are in poll mode. A serverless

@@ -1,13 +1,11 @@
-//! Middleware that applies a timeout to every request and records metrics.
+//! Middleware that limits the time and the size of every request, and records metrics.
 
 use std::time::Duration;
 
-use axum::extract::{MatchedPath, Request, State};
+use axum::extract::{DefaultBodyLimit, MatchedPath, Request};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use tokio::time::{Instant, timeout};
-
-use crate::Backend;
 
 use super::problems::{Kind, Problem};
 
@@ -16,9 +14,10 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 /// Timeout for long polls. It must exceed the maximum wait time for both kitchen exchanges and order polls.
 const LONG_POLL_TIMEOUT: Duration = Duration::from_secs(75);
 
-/// Applies the timeout to a request and records its metrics.
-pub async fn edge(State(_): State<Backend>, request: Request, next: Next) -> Response {
+/// Applies the limits to a request and records its metrics.
+pub async fn edge(mut request: Request, next: Next) -> Response {
     let started = Instant::now();
+    DefaultBodyLimit::max(super::BODY_MAX).apply(&mut request);
     let is_read = request.method().is_safe();
     let route = request.extensions().get::<MatchedPath>().map_or("none".to_owned(), |p| p.as_str().to_owned());
     let limit = match route.as_str() {

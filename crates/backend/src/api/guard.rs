@@ -37,7 +37,9 @@ pub async fn guard(
     let (mut parts, body) = request.into_parts();
     let (found, body) = match bearer(&parts.headers) {
         Some(secret) => (backend.tokens.identify(secret).await?, body),
-        None if action == "import_order" => super::signatures::find_signer(&backend, &mut parts, body).await?,
+        None if action == "import_order" => {
+            Box::pin(super::signatures::find_signer(&backend, &mut parts, body)).await?
+        }
         None => (None, body),
     };
     let caller = admit(&backend, &parts, found).await?;

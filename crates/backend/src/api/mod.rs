@@ -41,7 +41,6 @@ mod webhooks;
 
 use std::sync::Arc;
 
-use axum::extract::DefaultBodyLimit;
 use axum::{Router, middleware};
 use utoipa::OpenApi;
 use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityScheme};
@@ -88,8 +87,7 @@ impl Backend {
             .merge(page::files())
             .fallback(unknown_route)
             .method_not_allowed_fallback(method_not_allowed)
-            .layer(DefaultBodyLimit::max(BODY_MAX))
-            .layer(middleware::from_fn_with_state(self.clone(), edge::edge))
+            .layer(middleware::from_fn(edge::edge))
             .with_state(self.clone())
     }
 }

@@ -53,22 +53,18 @@ impl Exchange {
         AnswerEnvelope::new(answer, allergies)
     }
 
-    /// Like `instruct`, but reads the orders, unless the session shows that there is nothing to say.
+    /// Like `instruct`, but reads the orders.
     pub(super) async fn read_instructions(
         &self,
         kitchen: &Id,
         request: &RequestEnvelope,
         signals: u64,
     ) -> Result<AnswerEnvelope, Error> {
-        let held = &request.held;
-        if !self.core.stores_every_exchange() && self.sessions.is_quiet(kitchen, held, signals) {
-            return Ok(AnswerEnvelope::default());
-        }
         let own =
             self.core.store().read_with(kitchen, |c, kitchen| Box::pin(store::list_active_orders(c, kitchen))).await?;
         let mut answer = self.instruct(kitchen, request, &own, signals);
         let own: BTreeSet<Held> = own.iter().filter(|row| row.standing.state.is_open()).map(as_held).collect();
-        for one in held.iter().filter(|one| !own.contains(*one)) {
+        for one in request.held.iter().filter(|one| !own.contains(*one)) {
             // An assignment that the database has forgotten must not be revoked. The next stored exchange adopts it.
             if !self
                 .core
@@ -93,7 +89,7 @@ impl Exchange {
         if self.kitchens.directory().version_for(kitchen) <= followed {
             return Ok(None);
         }
-        let mut configuration = self.core.store().layers(kitchen, self.core.now().wall).await?.merge();
+        let mut configuration = Box::pin(self.core.store().layers(kitchen, self.core.now().wall)).await?.merge();
         configuration.version = configuration.version.min(followed.saturating_add(VERSION_STEP_MAX));
         if request.allergies.is_none() {
             configuration.recipes.iter_mut().for_each(|(id, body)| remove_details(id, body));

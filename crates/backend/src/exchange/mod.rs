@@ -14,6 +14,7 @@ pub(crate) mod poll;
 mod recalling;
 mod reports;
 mod routine;
+mod ticks;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -148,10 +149,10 @@ impl Exchange {
         signal: &mut Subscription,
         wait_ms: Millis,
     ) -> Result<AnswerEnvelope, Error> {
-        let until = Instant::now() + Duration::from_millis(wait_ms);
+        let until = Instant::now() + Duration::from_millis(ticks::align_wait_ms(wait_ms, self.core.now().ms));
         loop {
             let signals = *signal.borrow_and_update();
-            let answer = Box::pin(self.build_answer(kitchen, request, absorbed, signals)).await?;
+            let answer = self.build_answer(kitchen, request, absorbed, signals).await?;
             let content = Content::of(&answer);
             let delay_ms = self.sessions.compute_resend_delay_ms(kitchen, &content, self.core.now().ms);
             // Without a session, the kitchen must come back with a request that is stored.
@@ -183,7 +184,10 @@ impl Exchange {
         }
         let mut answer = match absorbed.own.take().filter(|(_, read_after)| *read_after == signals) {
             Some((own, _)) => self.instruct(kitchen, request, &own, signals),
-            None => self.read_instructions(kitchen, request, signals).await?,
+            None if !self.core.stores_every_exchange() && self.sessions.is_quiet(kitchen, &request.held, signals) => {
+                AnswerEnvelope::default()
+            }
+            None => Box::pin(self.read_instructions(kitchen, request, signals)).await?,
         };
         answer.revoked.retain(|held| !absorbed.revoked.contains(held));
         answer.revoked.extend(absorbed.revoked.iter().cloned());
