@@ -6,6 +6,7 @@
 
 use std::time::Duration;
 
+use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderName, HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
@@ -27,6 +28,9 @@ pub const STALENESS_HEADER: HeaderName = HeaderName::from_static("brigade-stalen
 pub const LEADER_WAIT: Duration = Duration::from_millis(1_000);
 /// Maximum delay between retries while waiting for a leader.
 pub const RETRY_PAUSE: Duration = Duration::from_millis(50);
+
+/// The response to a small order fits into a buffer of this size.
+const BODY_BYTES: usize = 1_024;
 
 /// A response, with the log index of the state that it reflects.
 pub struct Answer<T> {
@@ -73,7 +77,14 @@ impl<T> Answer<Result<T, Problem>> {
 
 impl<T: Serialize> IntoResponse for Answer<T> {
     fn into_response(self) -> Response {
-        let mut response = (self.status, axum::Json(self.body)).into_response();
+        // `axum::Json` starts with a small buffer, and writes to it more slowly.
+        let mut json = Vec::with_capacity(BODY_BYTES);
+        let mut response = match serde_json::to_writer(&mut json, &self.body) {
+            Ok(()) => {
+                (self.status, [(CONTENT_TYPE, HeaderValue::from_static("application/json"))], json).into_response()
+            }
+            Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
+        };
         let headers = response.headers_mut();
         headers.insert(INDEX_HEADER, HeaderValue::from(self.index));
         match self.staleness {

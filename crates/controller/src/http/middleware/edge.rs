@@ -39,8 +39,9 @@ pub async fn edge(State(api): State<Api>, request: Request, next: Next) -> Respo
     let mut response = if route == paths::EVENTS {
         origin::check_origin(&api, request, next).await
     } else {
-        let answer = origin::check_origin(&api, request, next);
-        timeout(REQUEST_TIMEOUT, answer).await.unwrap_or_else(|_| too_slow(&method).into_response())
+        timeout(REQUEST_TIMEOUT, origin::check_origin(&api, request, next))
+            .await
+            .unwrap_or_else(|_| too_slow(&method).into_response())
     };
     if response.extensions().get::<Caller>().and_then(Caller::role).is_some() {
         label(&api, index, &mut response);

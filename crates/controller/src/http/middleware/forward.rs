@@ -109,7 +109,7 @@ async fn send_to_leader(api: &Api, parts: &Parts, body: &Bytes, next: &Next) -> 
 /// Tries to handle the request once. `Kind::NoLeader` means that nothing was written, so the request is safe to retry.
 async fn try_once(api: &Api, parts: &Parts, body: &Bytes, next: Next) -> Result<Response, Problem> {
     if let Some((node, relay)) = api.find_relay().await.filter(|_| !is_passed_on(&parts.headers)) {
-        return forward(api, (node, &relay.api), RELAYED_HEADER, parts, body).await;
+        return Box::pin(forward(api, (node, &relay.api), RELAYED_HEADER, parts, body)).await;
     }
     if api.node().is_leading() {
         let request = Request::from_parts(parts.clone(), Body::from(body.clone()));
@@ -117,6 +117,11 @@ async fn try_once(api: &Api, parts: &Parts, body: &Bytes, next: Next) -> Result<
         let led = response.extensions().get() != Some(&Kind::NoLeader);
         return if led { Ok(response) } else { Err(Problem::no_leader()) };
     }
+    // Forwarding is boxed, so that the leader's own requests do not carry its size.
+    Box::pin(forward_to_leader(api, parts, body)).await
+}
+
+async fn forward_to_leader(api: &Api, parts: &Parts, body: &Bytes) -> Result<Response, Problem> {
     let others = api.node().leader().filter(|leader| leader.node != api.node().node_id());
     match others {
         Some(leader) if !parts.headers.contains_key(FORWARDED_HEADER) => tokio::select! {

@@ -92,5 +92,5 @@ fn forbidden(request: &Request, caller: &Caller) -> Problem {
 
 /// Returns true if this replica must handle a request instead of forwarding it.
 async fn is_handled_here(api: &Api, path: &str) -> bool {
-    path == paths::ALERT_TEST || (path == paths::ADDRESS && cut_off(api).await.is_some())
+    path == paths::ALERT_TEST || (path == paths::ADDRESS && Box::pin(cut_off(api)).await.is_some())
 }

@@ -71,7 +71,7 @@ impl Api {
         let (Elsewhere::Controlled { node, .. } | Elsewhere::Standstill { node }) = self.find_elsewhere() else {
             return None;
         };
-        cut_off(self).await?;
+        Box::pin(cut_off(self)).await?;
         self.node().peers().remove_entry(&node)
     }
 }
