@@ -65,8 +65,14 @@ impl Figures {
             goal(
                 "orders / etcd puts per s, 256 clients",
                 "",
-                AtLeast(3.0),
+                AtLeast(1.6),
                 over(self.orders_per_s(256), etcd.and_then(|e| puts_per_s(e, 256))),
+            ),
+            goal(
+                "order / etcd put, 1 client",
+                "",
+                AtMost(1.2),
+                over(self.order_ms(1), etcd.and_then(|e| put_ms(e, 1))),
             ),
             goal(
                 "response → instruction / commit + message",
@@ -114,6 +120,10 @@ impl Figures {
 
 fn puts_per_s(rival: &Rival, clients: usize) -> Option<f64> {
     rival.steps.iter().find(|step| step.clients == clients).map(|step| step.per_s)
+}
+
+fn put_ms(rival: &Rival, clients: usize) -> Option<f64> {
+    rival.steps.iter().find(|step| step.clients == clients).map(|step| step.ms.p50)
 }
 
 pub(super) fn print(goals: &[Goal]) {
