@@ -29,7 +29,7 @@ FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / 
 
 .PHONY: help help-all demo test test-all test-heavy verify fix build docs release deps \
 	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-failures long-failovers long-cuts long-week long-restores long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
-	bench bench-schedule bench-system bench-faults bench-witness bench-archive bench-report bench-page \
+	bench bench-instructions bench-schedule bench-system bench-faults bench-witness bench-archive bench-report bench-page \
 	release-build image deb deb-arm64 compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros example-micropython example-mujoco demo-mujoco film-mujoco mujoco-deps film
 
@@ -256,6 +256,14 @@ film: build ## Record a demo, and generate the README's animation from it
 ## Benchmarks
 bench: deps ## Measure commands applied per second, and the quality and speed of scheduling
 	$(CARGO) bench
+
+# The reason travels in the environment, so that neither Make nor the shell interprets it.
+bench-instructions: export BENCH_REASON := $(value REASON)
+bench-instructions: ## Count instructions, and fail if a count is 5% above its record; REASON='text' records the changes
+	@scripts/install-deps valgrind
+	$(CARGO) build --release --locked --package brigade --package brigade-bench
+	$(TARGET)/release/brigade-bench instructions --profiles $(TARGET)/callgrind $${BENCH_REASON:+"--record=$$BENCH_REASON"}
+unexport REASON
 
 bench-schedule: deps ## Compare schedules with their lower bounds; ONLY=pass measures only the speed
 	$(CARGO) bench --bench schedule -- $(ONLY)

@@ -3,7 +3,7 @@
 //!
 //! Controllers, backends, brokers and devices are started from the `brigade` binary in the same directory as `brigade-bench`. They
 //! communicate over loopback and share one disk. See docs/develop/performance.md for the methodology. Absolute figures are noisy and vary
-//! between machines, so quote ratios instead. A poor result does not make the command fail.
+//! between machines, so quote ratios instead. Only `instructions` fails because of a poor result.
 
 mod backend;
 mod bare;
@@ -18,6 +18,7 @@ mod goals;
 mod hosts;
 mod http1;
 mod idle;
+mod instructions;
 mod intake;
 mod kitchen;
 mod latency;
@@ -60,6 +61,11 @@ struct Cli {
 
 #[derive(clap::Subcommand)]
 enum Part {
+    /// Count processor instructions, and fail if they exceed the recorded counts
+    Instructions(instructions::Args),
+    /// Run one workload of `instructions`
+    #[command(hide = true)]
+    Workload { workload: instructions::Workload },
     /// Run one replica of the bare log, which serves as a baseline
     #[command(hide = true)]
     BareReplica(bare::node::Args),
@@ -192,6 +198,8 @@ struct Figures {
 async fn main() -> ExitCode {
     let cli = Cli::parse();
     let done = match cli.part {
+        Some(Part::Instructions(args)) => instructions::run(&args),
+        Some(Part::Workload { workload }) => tokio::task::block_in_place(|| instructions::run_workload(workload)),
         Some(Part::BareReplica(args)) => bare::node::run(args).await,
         Some(Part::Kitchens(args)) => backend::kitchens::run(args).await,
         None => run(cli.args).await,

@@ -76,10 +76,10 @@ impl Chain {
         for first in (0..kitchens).step_by(500) {
             store.write(move |c| Box::pin(register(c, first..kitchens.min(first + 500), under_way))).await?;
         }
-        // A kitchen's second connection is closed while it is idle.
+        // A busy kitchen has two connections.
         let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX).min(100_000);
         let mut instances = Vec::new();
-        for _ in 0..(u64::from(kitchens) * 9 / 5).div_ceil(files.saturating_sub(600).max(100)) {
+        for _ in 0..(u64::from(kitchens) * 2).div_ceil(files.saturating_sub(600).max(100)) {
             instances.push(start_instance(&database.url).await?);
         }
         Ok(Self {
@@ -147,7 +147,7 @@ impl Offered {
     }
 }
 
-fn new_token(secret: &str, role: Role, name: String) -> TokenRow {
+pub(super) fn new_token(secret: &str, role: Role, name: String) -> TokenRow {
     let (id, holder, added_by) = (secret.to_owned(), Holder { role, name }, String::new());
     TokenRow {
         id,
@@ -162,7 +162,7 @@ fn new_token(secret: &str, role: Role, name: String) -> TokenRow {
 }
 
 /// Adds kitchens, each with a token, and with `under_way` orders on average.
-async fn register(
+pub(super) async fn register(
     connection: &mut Connection,
     kitchens: std::ops::Range<u32>,
     under_way: f64,

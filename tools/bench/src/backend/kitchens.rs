@@ -1,6 +1,8 @@
 //! A process with many kitchens, each of which replays the recording for every order that it gets. Like a real one, a kitchen has one
 //! connection for its long poll, and one for everything else. Each line on standard input makes the process print its counters.
 
+pub mod stepped;
+
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
