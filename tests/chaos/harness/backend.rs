@@ -163,8 +163,9 @@ impl Backend {
 }
 
 async fn exchange(State(backend): State<Backend>, Json(request): Json<ExchangeRequest>) -> Response {
-    let reaction = backend.reaction_to(&request);
+    // The reaction is chosen after the delay. A poll would otherwise acknowledge outcomes whose answer was lost in the meantime.
     tokio::time::sleep(RESPONSE_DELAY).await;
+    let reaction = backend.reaction_to(&request);
     backend.receive(&request, !matches!(reaction, Reaction::Refuse));
     match reaction {
         Reaction::Normal => Json(backend.answer(&request)).into_response(),
