@@ -69,12 +69,13 @@ pub fn run(args: &Args) -> Result<()> {
                 println!("    Recorded.");
             }
             (Verdict::Lower, None) => println!("    Record this gain, so that it can't be lost unnoticed."),
-            (Verdict::Higher | Verdict::Unrecorded, None) => failed.push(name),
+            (Verdict::Higher, None) => failed.push(format!("{name} has risen by more than {TOLERANCE_PERCENT}%")),
+            (Verdict::Unrecorded, None) => failed.push(format!("{name} has no record")),
         }
     }
     ensure!(
         failed.is_empty(),
-        "not recorded, or more than {TOLERANCE_PERCENT}% above the record: {}. Remove the cost, or run `make bench-instructions REASON='why it is needed'`",
+        "{}. Remove the cost, or run `make bench-instructions REASON='why it is needed'`",
         failed.join(", ")
     );
     Ok(())
@@ -89,6 +90,8 @@ fn count_workload(name: &str, profiles: &Path) -> Result<u64> {
         "--tool=callgrind",
         "--toggle-collect=*instructions::count_inside",
     ]);
+    // This stops the count again. A leader computes as many forecasts as the clock allows.
+    valgrind.arg("--toggle-collect=brigade_controller::forecasts::Forecasts::list");
     valgrind.arg(format!("--callgrind-out-file={file}")).arg(std::env::current_exe()?).args(["workload", name]);
     let done = valgrind.output().context("start valgrind, which must be installed")?;
     ensure!(done.status.success(), "{name} failed ({}) {}", done.status, String::from_utf8_lossy(&done.stderr));

@@ -61,19 +61,19 @@ pub(super) fn place_orders() -> Result<u64> {
     let rig = Rig::new()?;
     let node = rig.server.block_on(start_leader(rig.dir.path()))?;
     let address = rig.server.block_on(async { listen(build_api(&node)).await })?;
-    let place = |name, orders| async move {
-        let mut customer = Customer::open(address, name).await?;
-        for _ in 0..orders {
+    let place = async move {
+        let mut customer = Customer::open(address, 0).await?;
+        for _ in 0..ORDERS {
             ensure!(customer.send().await?, "the leader refused an order");
         }
-        Ok(orders)
+        Ok(ORDERS)
     };
-    let placed = rig.serve_client(place(0, 100)).and_then(|_| count_inside(|| rig.serve_client(place(1, ORDERS))));
+    let placed = count_inside(|| rig.serve_client(place));
     rig.server.block_on(node.shutdown());
     placed
 }
 
-/// The leader has no followers and no devices, because batches and forecasts depend on the clock.
+/// The leader has no followers and no devices, because batches and plans depend on the clock.
 async fn start_leader(dir: &Path) -> Result<RaftNode> {
     let peers = [(1, Peer { peer: "127.0.0.1:0".to_owned(), api: "127.0.0.1:0".to_owned() })].into();
     let options = brigade_replica::Options {
