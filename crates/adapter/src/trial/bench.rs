@@ -169,11 +169,11 @@ impl<'a> Bench<'a> {
         let deadline = Instant::now() + READY_TIMEOUT;
         loop {
             ensure!(!self.stop.is_cancelled(), "interrupted");
+            // Asked first, so that a status that arrives in between does not end the trial with an outdated reason.
+            let needs_person = self.needs_person();
             match Readiness::of_machine(&self.panel) {
                 Readiness::Ready => return Ok(()),
-                Readiness::Waiting(_) if Instant::now() < deadline && !self.needs_person() => {
-                    sleep(POLL_INTERVAL).await
-                }
+                Readiness::Waiting(_) if Instant::now() < deadline && !needs_person => sleep(POLL_INTERVAL).await,
                 Readiness::Waiting(why) | Readiness::Failing(why) => bail!("{} is not ready: {why}", self.panel.id),
             }
         }
