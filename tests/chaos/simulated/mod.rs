@@ -134,12 +134,11 @@ fn leader_stays_and_headline_warns_if_all_boxes_are_starved() {
             let kind = Kind::Stutter { run_ms: 30, pause_ms: 170, in_step };
             // A fault without any effect keeps the clients reading the headlines after the repair.
             let later = Fault { kind: Kind::Drift { ppm: 0 }, target: Target::All, span_ms: 27_000..27_500 };
-            let faults = vec![Fault { kind, target: Target::All, span_ms: 0..23_000 }, later];
+            // A leader without a quorum pauses its heartbeats for 750 ms at a time. The repair must fall between two such pauses, or the
+            // recovered followers rightly replace it.
+            let faults = vec![Fault { kind, target: Target::All, span_ms: 0..23_600 }, later];
             let outcome = simulate(seed, &Scenario { faults, goal: None, ..Scenario::draw(seed) }).unwrap();
             let charges = outcome.history.replicas().filter(|(_, f)| matches!(f.deed, ReplicaEvent::TookCharge { .. }));
-            // A leader without a quorum pauses its heartbeats for 750 ms. If the followers recover in that pause, they rightly replace it.
-            let repair_ms = outcome.first_repair_ms.unwrap();
-            let charges = charges.filter(|(_, fact)| !(repair_ms..repair_ms + 1_000).contains(&fact.t_ms));
             assert_eq!(charges.map(|(_, fact)| fact.replica).collect::<BTreeSet<_>>().len(), 1, "seed {seed}");
             for machine in files::BOXES {
                 let looks = outcome.looks.iter().filter(|look| look.machine == machine);
