@@ -32,9 +32,9 @@ impl Readiness {
         }
         let status = panel.read_status();
         let why = match status.mode {
+            _ if status.estop => "its emergency stop is pressed",
             Mode::Startup if *panel.needs_stop.borrow() => "its program has not answered `stop`",
             Mode::Startup => "its program has sent no status, or reports STARTUP",
-            _ if status.estop => "its emergency stop is pressed",
             _ if status.condition == Some(Condition::Stopped) => "it reports that it has stopped",
             Mode::Automatic => return Self::Ready,
             _ => "it is not in automatic mode",
