@@ -1,8 +1,8 @@
 //! The recorded counts, each with the reason for its last change.
 
 use std::collections::BTreeMap;
-use std::io::Write;
 use std::num::NonZeroU64;
+use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
@@ -50,11 +50,8 @@ impl Baseline {
     /// Replaces the file in one step.
     pub fn write(&self, file: &Path) -> Result<()> {
         let write = || {
-            let file = file.canonicalize()?;
-            let mut new = tempfile::NamedTempFile::new_in(file.parent().context("it is a directory")?)?;
-            writeln!(new, "{}", serde_json::to_string_pretty(&self.0)?)?;
-            new.as_file().set_permissions(file.metadata()?.permissions())?;
-            anyhow::Ok(new.persist(file).map(drop)?)
+            let json = serde_json::to_string_pretty(&self.0)? + "\n";
+            brigade_net::files::replace(&file.canonicalize()?, json, file.metadata()?.permissions().mode())
         };
         write().with_context(|| format!("write the counts to {}", file.display()))
     }
