@@ -1,4 +1,4 @@
-// Starts the page and redraws it: at most ten times a second, and at least four times a second, to update the countdowns.
+// Starts the page and redraws it: after a tap, and otherwise four to ten times a second, to update the countdowns.
 
 import { who } from "./access.js";
 import { alertStaff, drawAlertState, drawSilenceButton } from "./alarm/alerts.js";
@@ -13,6 +13,7 @@ import { drawControls } from "./shift/controls.js";
 import { redrawOrder } from "./shift/order.js";
 import { useDemoWording } from "./stage/wording.js";
 import { handleEntry, listeners, pump, startIndex, store } from "./store.js";
+import { drawAfterTaps } from "./taps.js";
 import { t } from "./text.js";
 import { VIEWS, findView, listViews } from "./views.js";
 import { header } from "./words.js";
@@ -79,7 +80,7 @@ function drawTop(view) {
 }
 
 await beginSession();
-listeners.changed = scheduleDraw;
+listeners.changed = drawAfterTaps(draw, scheduleDraw);
 addEventListener("error", ({ message }) => {
   fault = message;
 });

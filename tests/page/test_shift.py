@@ -45,6 +45,22 @@ def test_large_pizza_with_two_toppings_takes_six_taps(kitchen, visit):
     assert (item["recipe"], item["size"], parts) == ("funghi", "large", {"cheese": "whole", "anchovies": "left"})
 
 
+def test_taps_that_a_slow_tablet_handles_at_once_build_on_each_other(kitchen, visit):
+    page = visit(kitchen, "counter", width=1280, height=800)
+    page.locator(".dish", has_text="Funghi").click()
+    page.click(".topping[data-id=cheese]")
+    expect(page.locator(".parts")).to_be_visible()
+    left, more = ".parts button:nth-child(2)", ".cart .step-count:nth-of-type(2)"
+    taps = [".topping[data-id=anchovies]", left, more, more]
+    page.evaluate("taps => taps.forEach(tap => document.querySelector(tap).click())", taps)
+    page.route("**/v1/orders/counter-*", lambda route: route.abort())
+    with page.expect_request(lambda request: request.method == "PUT") as sent:
+        page.click(".counter .main")
+    (item,) = sent.value.post_data_json["items"]
+    parts = {option["id"]: option["part"] for option in item["options"]}
+    assert (item["quantity"], parts) == (3, {"cheese": "whole", "anchovies": "left"})
+
+
 def test_order_is_handed_out_and_that_is_undone(kitchen, visit):
     kitchen.put("/v1/orders/zoe", {"items": ["margherita"], "guest_name": "Zoë"})
     page = visit(kitchen)

@@ -64,6 +64,7 @@ const KITCHEN: &[File] = brigade_web::assets![
     "page/stage/view.js",
     "page/stage/wording.js",
     "page/store.js",
+    "page/taps.js",
     "page/upkeep.js",
     "page/views.js",
     "page/wall.js",
