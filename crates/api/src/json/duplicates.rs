@@ -14,8 +14,11 @@ const LISTED_KEYS_MAX: usize = 24;
 pub(super) fn check_keys(bytes: &[u8]) -> Result<&str, serde_json::Error> {
     match str::from_utf8(bytes) {
         Ok(text) => serde_json::from_str(text).map(|Checked| text),
-        // `from_slice` checks each string by itself. That is slower, but its error names the line.
-        Err(error) => serde_json::from_slice(bytes).and_then(|Checked| Err(Error::custom(error))),
+        Err(error) => {
+            let line = bytes[..error.valid_up_to()].split(|byte| *byte == b'\n').count();
+            // A custom error would count as valid JSON with a wrong value.
+            Err(serde_json::Error::io(std::io::Error::other(format!("line {line} is not valid UTF-8"))))
+        }
     }
 }
 
@@ -88,6 +91,12 @@ impl<'de> Visitor<'de> for Checked {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn other_encoding_is_named_with_its_line() {
+        let error = check_keys(b"{\n\"note\": \"caf\xe9\"}").unwrap_err();
+        assert_eq!((error.to_string().as_str(), error.is_data()), ("line 2 is not valid UTF-8", false));
+    }
 
     #[test]
     fn duplicate_is_found_at_any_position_of_large_object() {
