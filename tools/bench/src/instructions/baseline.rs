@@ -35,7 +35,7 @@ pub(super) fn parse_reason(text: &str) -> Result<String> {
 
 impl Baseline {
     pub fn read(file: &Path) -> Result<Self> {
-        let read = || Self::parse(&std::fs::read(file)?);
+        let read = || Self::parse(brigade_net::input::read_text(file)?.as_bytes());
         read().with_context(|| format!("read the counts in {}", file.display()))
     }
 
