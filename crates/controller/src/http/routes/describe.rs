@@ -101,10 +101,10 @@ fn problems(shape: &Shape) -> Vec<Kind> {
     kinds
 }
 
-/// Returns the optional headers in which callers give their name and a reason for the audit log. Reads and quote requests change nothing,
-/// so they don't use these headers.
+/// Returns the optional headers in which callers give their name and a reason for the audit log. Reads, quotes and requests for backups
+/// change nothing in the kitchen, so they don't use these headers.
 fn parameters(shape: &Shape) -> Vec<Value> {
-    if shape.is_read || shape.path == paths::QUOTES {
+    if shape.is_read || shape.path == paths::QUOTES || shape.path == "/v1/cluster/backups" {
         return Vec::new();
     }
     let header = |name: &str, what: &str, max: usize| {
