@@ -52,8 +52,10 @@ RULES = {
 }
 
 # The lengths of a recipe's texts and parameters are limited in bytes, not in characters. A range's two ends depend on each other, and
-# so do a price and its discounts.
-RECIPE_RULES = "a size that costs less than nothing|bytes|min <= max"
+# so do a price and its discounts. The kinds of allergens are counted across several lists.
+RECIPE_RULES = "a size that costs less than nothing|bytes|min <= max|kinds of 1 to"
+# An allergen has several accepted spellings, so the schemas don't list them.
+ALLERGEN_RULES = "unknown allergen"
 ROLLOUT_RULES = "it is in the past|it needs a group|must be after the start|no kitchen is in the group"
 
 # Operations that may refuse a request that matches the schema only for these reasons, which involve several fields or the server's state.
@@ -61,8 +63,9 @@ REASONS = {
     "connect_backend": "the code is incomplete or mistyped",
     "put_hours": "overlaps|is not a period|use a date",
     "show_menu": "give both lat and lon",
+    "list_menu_conflicts": ALLERGEN_RULES,
     "show_report": "week can't be combined",
-    "edit_order": "but must have 1 to|at most 30 days|in the past",
+    "edit_order": f"but must have 1 to|at most 30 days|in the past|{ALLERGEN_RULES}",
     "retry_refused_import": "the platform's",
     "release_rollout": ROLLOUT_RULES,
     "add_token": "no kitchen is in the group",
