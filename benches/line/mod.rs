@@ -138,6 +138,7 @@ impl Bench {
     /// Applies at least `entries` more entries.
     pub fn run(&mut self, entries: u64) {
         let end = self.applied + entries;
+        let packed = self.kitchen.meta().packed;
         while self.applied < end {
             while self.kitchen.meta().open_pizzas < self.open {
                 self.place_order();
@@ -149,6 +150,7 @@ impl Bench {
                 self.apply(Command::DeadlinesDue);
             }
         }
+        assert!(self.kitchen.meta().packed > packed, "the line stands still, so its times would mean nothing");
     }
 
     fn place_order(&mut self) {
@@ -230,6 +232,8 @@ impl Bench {
                     }
                     (Action::Unload, Some(slot)) => {
                         self.holds.remove(&slot);
+                        // A slot is not loaded again until its sensor has reported it empty.
+                        self.devices.get_mut(&slot.0).expect("the oven belongs to this line").forgot = true;
                         self.holds.insert(lane, pizza);
                     }
                     (Action::Finish, _) => drop(self.holds.remove(&lane)),

@@ -3,7 +3,7 @@
 //!
 //! Run `cargo bench --bench schedule` or `make bench-schedule`. Pass an argument to run only one part: `reference`, `orders`, `shops`,
 //! `layouts` or `pass`. The argument `optimum` writes the instances for benches/optimum as JSON, with the kitchen's makespans. The
-//! benchmarks only print results, and can't fail.
+//! benchmarks only print results, and fail only if their line stands still.
 
 mod layouts;
 #[path = "../line/mod.rs"]
