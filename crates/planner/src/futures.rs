@@ -35,7 +35,9 @@ pub(crate) fn find_delay(line: &Line, new: &Stay, effort: usize, dice: &mut Seed
     let usual = Futures::sample(line, new, count, false, dice);
     let failing = Futures::sample(line, new, if loss_chance > 0 { FUTURES_MIN.max(count / 4) } else { 0 }, true, dice);
     let price = |delay| (usual.price(delay), failing.price(delay) * loss_chance / CERTAIN);
-    let (now, without) = (price(Some(0)), price(None));
+    // If nothing burns, no delay can be cheaper.
+    let now = Some(price(Some(0))).filter(|now| *now != (0, 0))?;
+    let without = price(None);
     // Delaying this load also leaves the other empty slots idle, because they depend on the same robots.
     let idle_slots = line.slots.iter().filter(|slot| slot.free_at == 0).count() as i64;
     let exit = line.recipes[new.recipe].exits[0];

@@ -17,6 +17,7 @@ mod forecast;
 mod futures;
 mod layout;
 mod line;
+mod rejected;
 mod search;
 mod time;
 mod timeline;

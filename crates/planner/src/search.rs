@@ -1,6 +1,7 @@
 //! Improves a plan by trying random changes and keeping those that lower its cost.
 
 use crate::cost::{Price, price_plan};
+use crate::rejected::Rejected;
 use crate::time::SeededRng;
 use crate::timeline::Timeline;
 use crate::{Layout, Line, Step};
@@ -18,12 +19,21 @@ pub(crate) fn improve_plan(line: &Line, plan: &mut Vec<Step>, effort: u64, dice:
     // line.
     let weight = (32 + line.slots.len() + line.grippers.len()) as u64;
     let (mut changed, mut spent) = (sort_by_urgency(line, plan), 0);
+    let mut rejected = Rejected::new();
     for tries in 0..8 * (plan.len() as u64).pow(2) {
-        timeline.reset(&start);
-        let price = (changed != *plan).then(|| price_plan(&mut timeline, &changed, least.cutoff)).flatten();
-        if let Some(price) = price.filter(|price| price.total < least.total) {
-            least = price;
-            plan.clone_from(&changed);
+        if let Some(bookings) = rejected.find_bookings(&changed) {
+            timeline.bookings += bookings;
+        } else if changed != *plan {
+            timeline.reset(&start);
+            let before = timeline.bookings;
+            match price_plan(&mut timeline, &changed, least.cutoff).filter(|price| price.total < least.total) {
+                Some(price) => {
+                    // With the new cutoff, a rejected plan may get further.
+                    (least, rejected) = (price, Rejected::new());
+                    plan.clone_from(&changed);
+                }
+                None => rejected.insert(&changed, timeline.bookings - before),
+            }
         }
         spent = (timeline.bookings + 2 * tries) * weight / 48;
         if spent >= effort {
