@@ -56,7 +56,7 @@ fn confirm_overdue_orders(kitchen: &Kitchen) {
 }
 
 #[test]
-#[ignore = "creates the golden data directory for a new release; see docs/develop/rules-versions.md"]
+#[ignore = "not a test: creates the golden data directory for a new release; see docs/develop/rules-versions.md"]
 fn create_data_directory_for_this_release() {
     let newest = brigade::kitchen::Rules::NEWEST.to_string();
     let release = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/releases").join(newest);

@@ -18,6 +18,7 @@ const FROZEN: &[(&str, &str)] = &[
     ("releases/7", "86c3793cd52f0cd3"),
     ("releases/8", "8565192deca8639e"),
     ("releases/9", "96ae9c51a4dae00c"),
+    ("releases/10", "7275b70dbcf74749"),
     ("schemas/1", "23c5917a340d4265"),
     ("schemas/2", "32ce4c2a12b36720"),
     ("schemas/3", "99fa82becff2a41b"),
@@ -27,10 +28,13 @@ const FROZEN: &[(&str, &str)] = &[
     ("schemas/7", "2b77adc8189058e4"),
     ("schemas/8", "31d07480f9ad31e2"),
     ("schemas/9", "040658abc8cfce8a"),
+    ("schemas/10", "22b5cf2100d8c1b9"),
+    ("schemas/11", "0c44ba26b3397b1a"),
     ("surface/0.1.0", "3369967e17868643"),
     ("surface/0.2.0", "e98299f0d8deec68"),
     ("surface/0.3.0", "a21b4a2d20018bd1"),
     ("surface/0.4.0", "495fd2a7b1c6f5c8"),
+    ("surface/0.5.0", "0c8ebd1c0b302ff7"),
 ];
 
 /// Returns a hash of the names and contents of a folder's files.

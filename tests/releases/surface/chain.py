@@ -1,4 +1,4 @@
-"""Fills the tables that the backend has had since schema 5: areas, groups, rollouts and refused imports."""
+"""Fills the tables that the backend has had since schema 5: areas, groups, rollouts, imports and late edits."""
 
 from servers import Api
 
@@ -16,6 +16,11 @@ def fill_chain_tables(backend: Api, client_token: str, schema: int) -> list[str]
         status = backend.find_status("POST", "/v1/imports/square", {"order": "Jürgen's"}, client_token)
         assert 400 <= status < 500, f"the import was not refused: {status}"
         paths.append("/v1/refused-imports")
+    if schema >= 10:
+        backend.call("POST", "/v1/import-groups", {"platform": "deliverect", "name": "Hold the", "meaning": "remove"})
+        paths.append("/v1/import-groups")
+        # The order's kitchen has been killed, so this edit stays unanswered.
+        backend.call("PATCH", "/v1/orders/ready", {"avoid_allergens": ["sesame"]}, client_token)
     return paths
 
 

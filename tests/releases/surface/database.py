@@ -40,7 +40,7 @@ def fill(site, database, schema):
     cook(backend, "ready", tokens["client"], **({"note": NOTE} if schema >= 4 else {}))
     cook(backend, "by-operator", tokens["operator"])
     leave_open_orders(backend, kitchen, tokens["client"], schema)
-    escalate(backend)
+    escalate(backend, schema)
     paths = ["/v1/configuration", "/v1/kitchens/k1/configuration", "/v1/kitchens/k1", "/v1/kitchens/polled"]
     paths += fill_chain_tables(backend, tokens["client"], schema)
     paths += ["/v1/escalations", "/v1/logs?kitchen=k1"]
@@ -68,12 +68,14 @@ def leave_open_orders(backend, kitchen, token, schema):
     kitchen.process.wait()
 
 
-def escalate(backend):
-    """Reports a failing robot in the name of a third kitchen, with the documented sample request."""
+def escalate(backend, schema):
+    """Reports a failing robot and a past day in the name of a third kitchen, with the documented sample request."""
     request = json.loads((FROZEN.parent / "backend_exchange.json").read_text())["request"]
     outcomes = [outcome | {"number": 1} for outcome in request["outcomes"] if outcome["news"] == "escalation"]
     token = backend.call("PUT", "/v1/kitchens/k3", {})["token"]
     request |= {"first": 1, "held": [], "outcomes": outcomes}
+    if schema >= 11:
+        request["days"] = {"20800": {"packed": 212, "wasted": 3, "kept": 90, "broken": 4, "sales": {"EUR": 190_800}}}
     backend.call("POST", "/v1/kitchens/k3/exchange?wait_ms=0", request, token)
 
 
