@@ -15,7 +15,7 @@ pub struct Calendar {
     pub zone: TimeZone,
     pub day_start: Time,
     /// A kitchen's record of its days. It replaces `day_start`.
-    starts: Option<DayStarts>,
+    pub starts: Option<DayStarts>,
 }
 
 impl Default for Calendar {

@@ -46,7 +46,8 @@ pub struct LedgerCover {
 
 /// The figures that an order has added to the day on which it was first closed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Counted {
+#[non_exhaustive]
+pub struct Counted {
     wall: u64,
     figures: DayFigures,
 }

@@ -16,7 +16,8 @@ pub use series::Series;
 
 // Entry points for other folders.
 pub(crate) use availability::{LastAvailability, note_availability};
-pub(crate) use ledger::{Counted, Ledger, count_closing, count_waste, describe_counted, open_ledger};
+pub use ledger::Counted;
+pub(crate) use ledger::{Ledger, count_closing, count_waste, describe_counted, open_ledger};
 pub(crate) use notes::{note_answer, note_closing, note_late_hand_out, note_standstill, note_words};
 pub(crate) use waste::{Waste, blame_device, note_waste};
 

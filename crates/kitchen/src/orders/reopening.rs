@@ -18,7 +18,7 @@ pub struct Recorded {
     pub packed: Vec<(u16, u16)>,
     /// The order's part in the figures of a day. Since rules version 10.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) counted: Option<crate::journal::Counted>,
+    pub counted: Option<crate::journal::Counted>,
 }
 
 impl Recorded {
