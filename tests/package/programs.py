@@ -22,6 +22,7 @@ def unpack(path, folder):
         subprocess.run(["tar", "--directory", folder, "--extract", "--file", path], check=True)
     else:
         return path
+    assert "librocksdb-sys" in next(folder.rglob("THIRD-PARTY-LICENSES.txt")).read_text(), f"{path} lacks licences"
     return next(found for found in folder.rglob("brigade") if found.is_file())
 
 
