@@ -128,19 +128,19 @@ services:
     <<: *controller
     environment: { <<: *controller-environment, BRIGADE_NODE: 1 }
     ports: ["${KITCHEN_BIND:-127.0.0.1}:${PORT_CONTROLLER1:-7401}:7400"]
-    volumes: ["controller1-run:/run/brigade:ro", "controller1:/var/lib/brigade"]
+    volumes: ["controller1-run:/run/brigade:ro", "controller1:/var/lib/brigade", "controller1-backups:/var/backups/brigade"]
 
   controller2:
     <<: *controller
     environment: { <<: *controller-environment, BRIGADE_NODE: 2 }
     ports: ["${KITCHEN_BIND:-127.0.0.1}:${PORT_CONTROLLER2:-7402}:7400"]
-    volumes: ["controller2-run:/run/brigade:ro", "controller2:/var/lib/brigade"]
+    volumes: ["controller2-run:/run/brigade:ro", "controller2:/var/lib/brigade", "controller2-backups:/var/backups/brigade"]
 
   controller3:
     <<: *controller
     environment: { <<: *controller-environment, BRIGADE_NODE: 3 }
     ports: ["${KITCHEN_BIND:-127.0.0.1}:${PORT_CONTROLLER3:-7403}:7400"]
-    volumes: ["controller3-run:/run/brigade:ro", "controller3:/var/lib/brigade"]
+    volumes: ["controller3-run:/run/brigade:ro", "controller3:/var/lib/brigade", "controller3-backups:/var/backups/brigade"]
 
   mosquitto1:
     <<: *mosquitto
@@ -303,6 +303,10 @@ volumes:
   controller1:
   controller2:
   controller3:
+  # Apart from the data, so that they outlive its removal.
+  controller1-backups:
+  controller2-backups:
+  controller3-backups:
   postgres:
   line:
   prometheus:

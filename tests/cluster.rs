@@ -22,6 +22,14 @@ fn kubernetes_update_keeps_the_majority() {
 }
 
 #[test]
+fn every_shipped_configuration_takes_backups() {
+    for name in ["node1.toml", "compose/kitchen.toml", "kubernetes/kitchen.toml"] {
+        let config: toml::Table = std::fs::read_to_string(file(name)).expect("the file exists").parse().unwrap();
+        assert!(config.get("backup").is_some_and(|backup| backup.get("dir").is_some()), "{name} lacks backup.dir");
+    }
+}
+
+#[test]
 fn node_configs_differ_only_in_node_id() {
     let text = |n: u32| std::fs::read_to_string(file(&format!("node{n}.toml"))).expect("the file exists");
     let dir = tempfile::tempdir().expect("a temporary directory can be created");

@@ -107,6 +107,7 @@ def check_kitchen(pods, token):
     for probe in ["startupProbe", "livenessProbe", "readinessProbe"]:
         wait_for(f"every {probe} succeeds", lambda: all(pod.get(**pod.container[probe]["httpGet"]) for pod in pods))
     wait_for("the leader is connected to all brokers", lambda: any(count_brokers(pod) == 3 for pod in pods))
+    wait_for("every pod has a backup", lambda: all(any(pod.root.glob("var/lib/brigade/backups/*.backup")) for pod in pods))
 
 
 def main(directory):
