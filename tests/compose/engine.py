@@ -1,5 +1,9 @@
-"""Provides a Docker Engine for the test. If none is running, starts one for the duration of the test."""
+"""Provides a Docker Engine for the test. If none is running, starts one for the duration of the test.
 
+That engine has a network namespace of its own, so its firewall rules and its containers don't touch the machine's network.
+"""
+
+import ctypes
 import json
 import os
 import shutil
@@ -35,31 +39,6 @@ def install(*programs):
         run(["apt-get", "install", "-y", "-qq", "--no-install-recommends", *missing], env={**os.environ, "DEBIAN_FRONTEND": "noninteractive"})
 
 
-EMPTY = {
-    "filter": "*filter\n:INPUT ACCEPT [0:0]\n:FORWARD ACCEPT [0:0]\n:OUTPUT ACCEPT [0:0]\nCOMMIT\n",
-    "nat": "*nat\n:PREROUTING ACCEPT [0:0]\n:INPUT ACCEPT [0:0]\n:OUTPUT ACCEPT [0:0]\n:POSTROUTING ACCEPT [0:0]\nCOMMIT\n",
-}
-SWITCHES = ["/proc/sys/net/ipv4/ip_forward", "/proc/sys/net/bridge/bridge-nf-call-iptables", "/proc/sys/net/bridge/bridge-nf-call-ip6tables"]
-
-
-class Firewall:
-    """Restores the network settings that dockerd has changed. Otherwise, its rules would continue to drop forwarded packets, even on bridges."""
-
-    def __init__(self):
-        said = {table: run(["iptables-save", "-t", table], check=False).stdout for table in EMPTY}
-        self.rules = {table: said[table] if f"*{table}" in said[table] else empty for table, empty in EMPTY.items()}
-        self.switches = {path: open(path).read() for path in SWITCHES if os.path.exists(path)}
-
-    def restore(self):
-        for rules in self.rules.values():
-            run(["iptables-restore"], check=False, input=rules)
-        for path in filter(os.path.exists, SWITCHES):
-            # If the setting did not exist before dockerd started, switch it off.
-            with open(path, "w") as file:
-                file.write(self.switches.get(path, "0"))
-        run(["ip", "link", "delete", "docker0"], check=False)
-
-
 class Engine:
     """A Docker Engine for a `with` block. If the test starts its own engine, images and layers stay in `folder`, so that the next run is faster."""
 
@@ -70,8 +49,7 @@ class Engine:
         if docker("info", check=False).returncode == 0 if shutil.which("docker") else False:
             print("Docker Engine: using the existing one")
             return self
-        install("dockerd", "docker-compose")
-        self.firewall = Firewall()
+        install("dockerd")
         # Use a short directory name, because the length of a Unix socket's path is limited.
         self.short = tempfile.mkdtemp(prefix="brigade-docker-")
         os.environ["DOCKER_HOST"] = f"unix://{self.short}/docker.sock"
@@ -85,7 +63,7 @@ class Engine:
         os.makedirs(self.folder, exist_ok=True)
         where = ["--data-root", f"{self.folder}/data", "--exec-root", f"{self.short}/exec", "--pidfile", f"{self.short}/pid"]
         with open(f"{self.folder}/dockerd.log", "a") as log:
-            command = ["dockerd", "-H", os.environ["DOCKER_HOST"], "--storage-driver", driver, *where]
+            command = ["unshare", "--net", "dockerd", "-H", os.environ["DOCKER_HOST"], "--storage-driver", driver, *where]
             self.process = subprocess.Popen(command, stdout=log, stderr=log, start_new_session=True)
         until = time.monotonic() + 60
         while time.monotonic() < until and self.process.poll() is None:
@@ -95,6 +73,13 @@ class Engine:
             time.sleep(0.2)
         self.stop()
         return False
+
+    def enter_network(self):
+        """Moves this process to the engine's network, where the containers' ports are. It can't download anything afterwards."""
+        if self.process:
+            with open(f"/proc/{self.process.pid}/ns/net") as namespace:
+                assert ctypes.CDLL(None).setns(namespace.fileno(), 0) == 0, "can't enter the engine's network"
+            run(["ip", "link", "set", "lo", "up"])
 
     def stop(self):
         if self.process and self.process.poll() is None:
@@ -112,7 +97,6 @@ class Engine:
     def __exit__(self, *_):
         if self.process:
             self.stop()
-            self.firewall.restore()
             shutil.rmtree(self.short, ignore_errors=True)
         elif self.images:
             docker("rmi", "--force", *self.images, check=False)

@@ -1,19 +1,22 @@
 """Provides the public images used by docker-compose.yml and cluster/Dockerfile. If no registry is available, builds substitutes from Debian packages.
 
 A substitute has the same name, user ID, entry point and paths as the original image, but contains the program from Debian 12. There is no
-substitute for Grafana, because Debian has no package for it.
+substitute for Grafana, because Debian has no package for it. The substitute for Rust's image is completed by toolchain.py.
 """
 
 import os
 import shutil
 import subprocess
 
+import toolchain
 from engine import docker, install, run
 
 BASE = "debian:bookworm-slim"
 # For each image name: Debian packages, a script to run in the new root file system, and Dockerfile instructions for `docker import`.
 SUBSTITUTES = {
     BASE: ([], "", ["CMD [\"bash\"]"]),
+    # Without package sources, the Dockerfile's `apt-get` needs no network.
+    toolchain.IMAGE: (["g++", "make", "ca-certificates", "libclang1-14", "libclang-common-14-dev"], ": >/etc/apt/sources.list", toolchain.CHANGES),
     "eclipse-mosquitto:2.0.22": (
         ["mosquitto", "mosquitto-clients"],
         "install -d -o 1883 -g 1883 /mosquitto/config /mosquitto/data /mosquitto/log",
@@ -49,8 +52,8 @@ SCRIPT
         ["ENTRYPOINT [\"/usr/bin/prometheus\"]", "USER 65534", "WORKDIR /prometheus"],
     ),
 }
-# Directories in /usr/share to leave out, as in Debian's own slim image.
-LEFT_OUT = ["doc", "man", "locale", "info", "lintian", "groff", "linda"]
+# Directories in /usr/share to leave out, as in Debian's own slim image. Of `doc`, only the licences stay.
+LEFT_OUT = ["man", "locale", "info", "lintian", "groff", "linda"]
 
 
 def mirror():
@@ -71,6 +74,9 @@ def build_substitute(name, folder):
     run(["debootstrap", "--variant=minbase", f"--cache-dir={os.path.abspath(cache)}", *include, "bookworm", root, mirror()])
     if script:
         run(["chroot", root, "/bin/sh", "-euc", script])
+    if name == toolchain.IMAGE:
+        toolchain.install_rust(root)
+    run(["find", f"{root}/usr/share/doc", "-type", "f", "!", "-name", "copyright", "-delete"])
     left_out = [f"--exclude=./usr/share/{name}/*" for name in LEFT_OUT]
     left_out += ["--exclude=./var/cache/apt/*", "--exclude=./var/lib/apt/lists/*", "--exclude=./var/log/*", "--exclude=./proc/*", "--exclude=./sys/*"]
     tar = subprocess.Popen(["tar", "-C", root, "--one-file-system", *left_out, "-c", "."], stdout=subprocess.PIPE)
@@ -84,6 +90,7 @@ def build_substitute(name, folder):
 def provide(folder, names=SUBSTITUTES):
     """Ensures that all images exist. Returns two lists of names: all substitutes, and the substitutes that this call built."""
     made = []
+    toolchain.remove_outdated()
     missing = [name for name in names if docker("image", "inspect", name, check=False).returncode != 0]
     for name in missing:
         if docker("pull", "--quiet", name, check=False).returncode == 0:

@@ -1,6 +1,6 @@
-"""Tests docker-compose.yml while injecting faults: run.py PROGRAM FOLDER [PROFILE…].
+"""Tests docker-compose.yml while injecting faults: run.py FOLDER [PROFILE…].
 
-The test builds an image that contains PROGRAM, and stores Docker's layers in FOLDER, so that the next run is faster. With the profile
+The test lets Compose build the image from source, and stores Docker's layers in FOLDER, so that the next run is faster. With the profile
 `embedded`, it uses Brigade's own brokers instead of mosquitto.
 
 Containers are killed, suspended and disconnected while clients place orders with the kitchen and with the backend. At the end, every accepted
@@ -16,28 +16,17 @@ import time
 import urllib.error
 import urllib.request
 
-from engine import Engine, compose, docker, inspect, run
-from images import BASE, provide
+from building import check_prebuilt_image, check_second_build, check_source_image
+from engine import Engine, compose, docker, run
+from images import provide
+from backups import check_backups
 from checks import check_access, check_sandbox, check_second_start, check_secrets
 from project import Site, wait_for
 
 IMAGE = "brigade:compose-test"
-IMAGE_MB_MAX = 120
 # At five times normal speed, a baked pizza can stay in its oven for 12 s, which is enough for a failover on a busy two-core machine.
 SPEED = 5
 ORDERS_MIN = 20
-
-
-def build(program):
-    """Builds the release image twice from the given program. Returns the size in MB, and whether both builds have the same layers."""
-    layers = []
-    for more in ["", "--no-cache"]:
-        run(["scripts/image", IMAGE], env={**os.environ, "PROGRAM": program, "BUILD_OPTIONS": more})
-        layers.append(inspect(IMAGE)["RootFS"]["Layers"])
-    size, base = inspect(IMAGE)["Size"] / 1e6, inspect(BASE)["Size"] / 1e6
-    same = layers[0] == layers[1]
-    print(f"image: {size:.0f} MB (Debian's slim image alone: {base:.0f} MB); layers of two builds: {'identical' if same else 'DIFFERENT'}")
-    return size, same
 
 
 class Customers:
@@ -208,7 +197,7 @@ def restart(site, accepted):
     print(f"stopped all services (exit code 0) and restarted them in {took:.0f} s; all {len(accepted)} orders still exist")
 
 
-def main(program, folder, *more):
+def main(folder, *more):
     os.makedirs(folder, exist_ok=True)
     with Engine(os.path.join(folder, "engine")) as engine:
         words = compose()
@@ -217,10 +206,16 @@ def main(program, folder, *more):
             print("substitutes built from Debian packages:", ", ".join(substitutes))
         # Substitutes have the names of public images, so don't leave them in an engine that was already running.
         engine.remove_at_end(made)
-        size, same = build(program)
+        engine.remove_at_end([IMAGE])
+        docker("rmi", "--force", "--no-prune", IMAGE, check=False)
         for profile in ["monitoring", "embedded"]:
             run([*words, "--profile", "line", "--profile", profile, "config", "--quiet"])
         with Site(words, IMAGE, SPEED, ("line", "monitoring", *more)) as site:
+            print("building the image from source; the first build takes about an hour on two cores", flush=True)
+            # Like a user's first `up`, this builds the missing image.
+            site.compose("up", "--detach", "site")
+            print(check_source_image(IMAGE), check_second_build(), check_prebuilt_image(IMAGE), sep="\n", flush=True)
+            engine.enter_network()
             print(f"started: all services are healthy after {site.up():.0f} s", flush=True)
             site.read_credentials()
             in_charge(site)
@@ -230,9 +225,8 @@ def main(program, folder, *more):
                 inject_faults(site)
                 wait_for(f"{ORDERS_MIN} orders", lambda: len(customers.accepted) >= ORDERS_MIN, 300)
             judge(site, customers)
+            print(check_backups(site), flush=True)
             restart(site, customers.accepted)
-        assert size < IMAGE_MB_MAX, f"the image is too large: {size:.0f} MB, limit {IMAGE_MB_MAX} MB"
-        assert same, "two builds of the same image have different layers"
 
 
 def judge(site, customers):
