@@ -42,6 +42,8 @@ fn id(text: &str) -> DeviceId {
 async fn load_and_bake(controller: &mut Controller, robot: &str, bake_ms: u64) {
     let mut bake = task("bake", Action::Bake, bake_ms);
     bake.after = Some(After::loaded(0));
+    // Longer than the test can last, so that a slow machine burns no pizza.
+    bake.params.window_ms = Some(3_600_000);
     controller.start("oven1", bake);
     controller.until_task("oven1", "1.0.0-bake", TaskState::Waiting).await;
     controller.start(robot, task("load", Action::Load, 100));

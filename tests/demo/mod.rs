@@ -35,10 +35,16 @@ fn run_demo(args: &[&str]) -> (Value, Output) {
 }
 
 fn assert_all_delivered_once(report: &Value, orders: u64, pizzas: u64) {
+    assert_all_delivered_safely(report, orders, pizzas);
+    assert_eq!(report["burnt"], 0, "burnt in {report}");
+}
+
+/// Checks the guarantees that hold however slow the machine is.
+fn assert_all_delivered_safely(report: &Value, orders: u64, pizzas: u64) {
     for (key, expected) in [("accepted", orders), ("completed", orders), ("pizzas_delivered", pizzas)] {
         assert_eq!(report[key], expected, "{key} in {report}");
     }
-    for key in ["lost", "made_twice", "burnt", "failed", "cancelled"] {
+    for key in ["lost", "made_twice", "unfit_handed_out", "invariants_broken", "failed", "cancelled"] {
         assert_eq!(report[key], 0, "{key} in {report}");
     }
 }
@@ -84,10 +90,11 @@ fn nothing_is_loaded_while_robots_are_jammed_and_cook_is_away() {
 
 #[test]
 fn leader_crashes_cause_no_loss_or_duplication() {
-    // A failover takes real time, while the speed shortens a baked pizza's window. At speed 20, a busy machine's failovers exceed it.
+    // On a busy machine, a failover can outlast a baked pizza's window. That pizza must be remade, and the demo then fails by design.
+    // `chaos::simulated` judges burns, in virtual time.
     let (report, output) = run_demo(&["--orders", "2", "--pizzas", "2", "--speed", "8", "--kill-leader-every", "4"]);
-    assert_all_delivered_once(&report, 2, 4);
-    assert!(output.status.success());
+    assert_all_delivered_safely(&report, 2, 4);
+    assert_eq!(output.status.success(), report["burnt"] == 0, "{report}");
     let failovers = report["failover_ms"].as_array().map_or(0, Vec::len);
     assert!(failovers > 0, "no leader was killed while orders were open: {report}");
 }
