@@ -13,9 +13,9 @@ RECORDED_RELEASE := 6a7ebbb5
 # The commit of release 0.3.0. `make long-month` starts from it, because its `init`, `join` and pairing made the oldest directories.
 MONTH_RELEASE := 1b92e07b
 # With --workspace, all suites use the same features, so switching between them rebuilds nothing.
-TEST   := $(CARGO) test --workspace --config .cargo/optimised.toml
+TEST   := scripts/require-tests $(CARGO) test --workspace --config .cargo/optimised.toml
 # For suites that need no optimisation. It shares the build of `make test`.
-TEST_LIGHT := $(CARGO) test --workspace
+TEST_LIGHT := scripts/require-tests $(CARGO) test --workspace
 TARGET := $(or $(CARGO_TARGET_DIR),target)
 # Builds the program as `make test-heavy` does, so that a suite that follows it compiles nothing again.
 BUILD_TESTED := $(CARGO) build --quiet --profile test --config .cargo/optimised.toml
@@ -28,8 +28,8 @@ INSTALL_TEST := $(ISOLATED) python3 -B tests/install/run.py $(TARGET)/debug/brig
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test test-all test-heavy verify fix build docs release deps \
-	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-failures long-failovers long-cuts long-week long-restores long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
-	bench bench-instructions bench-schedule bench-system bench-faults bench-witness bench-archive bench-report bench-page \
+	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-failures long-failovers long-cuts long-week long-restores long-chaos long-fleet long-replica long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
+	bench bench-instructions bench-schedule bench-system bench-faults bench-witness bench-archive bench-outages bench-report bench-page \
 	release-build image deb deb-arm64 compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros example-micropython example-mujoco demo-mujoco film-mujoco mujoco-deps film
 
@@ -43,21 +43,19 @@ test: deps ## Run the light tests, a few seeds of each simulation, and one real 
 test-all: ## Run the light tests, and then the heavy ones
 	$(MAKE) --keep-going --jobs 1 test test-heavy
 
-test-heavy: deps ## Run only the tests that `make test` leaves out
-	$(SERVERS_REQUIRED) scripts/test heavy
+test-heavy: deps ## Run only the tests that `make test` leaves out: SUITE=core runs those of CI
+	$(SERVERS_REQUIRED) scripts/test $(or $(SUITE),heavy)
 
-verify: deps ## Check formatting, lints, types, API docs, prose, advisories and the list of deliberate defects
+verify: deps ## Check formatting, lints, types, API docs, prose, and the tables of suites and deliberate defects
 	$(CARGO) fmt --check
-	$(CARGO) clippy --workspace --all-targets -- --deny warnings
-	RUSTDOCFLAGS="--deny warnings" $(CARGO) doc --workspace --no-deps
-	scripts/lint
-	node --import ./tests/page/logic/browser.mjs --test tests/page/logic/*.test.mjs
+	scripts/suites --check
 	scripts/mutants --check
-	scripts/release-check --check
 	scripts/prose
 	scripts/reference --check
-	@# Exit code 77 means "unable to run". Only a release insists on this check.
-	scripts/advisories || [ $$? = 77 ]
+	scripts/lint
+	node --import ./tests/page/logic/browser.mjs --test tests/page/logic/*.test.mjs
+	$(CARGO) clippy --workspace --all-targets -- --deny warnings
+	RUSTDOCFLAGS="--deny warnings" $(CARGO) doc --workspace --no-deps
 
 fix: ## Fix formatting and lints where possible
 	$(CARGO) clippy --workspace --all-targets --fix --allow-dirty --allow-staged
@@ -82,24 +80,15 @@ help-all:
 	@awk -F ':.*## ' $(FORMAT_HELP) $(firstword $(MAKEFILE_LIST))
 
 ## Long tests
-long-ci: deps ## Run the long tests that CI runs, with fixed seeds
-	$(BUILD_TESTED)
-	scripts/test-examples $(TARGET)/debug/brigade light
-	python3 -B -m unittest discover --start-directory tests/scripts
-	$(MAKE) test-views
-	$(MAKE) long-api PHASES=examples SEED=7
-	$(MAKE) long-power ROUNDS=10 SEED=4200
-	$(MAKE) long-chaos KILLS=10 SEED=2000
-	$(MAKE) long-fleet ORDERS=200 SEED=7
-	if git cat-file -e $(LAST_RELEASE) 2>/dev/null; then $(MAKE) long-upgrade long-compatibility; else echo "Skipped two suites: this checkout has no history"; fi
-	$(MAKE) long-monitoring
+long-ci: deps ## Run the suites that CI runs after `make test`
+	scripts/suites --ci long
 
-release-check: ## Run or resume the suites that CI omits, and list their results: SUITES="long-page long-day" FRESH=1
-	@scripts/release-check $(if $(FRESH),--fresh) $(SUITES)
+release-check: ## Run the stale suites of tests/suites.toml, oldest first: MINUTES=60 SUITES="long-page long-day" FRESH=1
+	@scripts/suites $(if $(FRESH),--fresh) $(if $(MINUTES),--minutes $(MINUTES)) $(SUITES)
 
-test-views: deps ## Open every view of the web pages in Chromium, and press the buttons that matter
+test-views: deps ## Open every view of the web pages in Chromium, and work through a shift, the counter and allergies
 	$(BUILD_TESTED)
-	scripts/test-pages $(TARGET)/debug/brigade --quiet test_views.py test_shift.py
+	scripts/test-pages $(TARGET)/debug/brigade --quiet test_views.py test_shift.py test_counter.py test_allergy.py
 
 long-compatibility: deps ## Run the last release's examples and ctl against this release: LAST_RELEASE=commit
 	old=$$(scripts/build-release $(LAST_RELEASE)) && OLD_PROGRAM=$$old $(TEST) --test system ctl_of_last_release -- --ignored
@@ -136,7 +125,11 @@ long-chaos: deps ## Cause random failures in a kitchen: MINUTES=10 SEED=7, or KI
 
 long-fleet: deps ## Run three kitchens with a main backend, and make processes and the database fail: ORDERS=500 SEED=7 POLLED=true
 	FLEET_ORDERS=$(ORDERS) FLEET_SEED=$(SEED) FLEET_POLLED=$(POLLED) $(TEST) --test system random_kills -- --ignored --nocapture
-	BRIGADE_NEEDS_POSTGRES=1 $(TEST) --test system -- --ignored fleet::pickup:: fleet::database:: fleet::serverless::
+	$(if $(filter true,$(POLLED)),,BRIGADE_NEEDS_POSTGRES=1 $(TEST) --test system -- --ignored fleet::pickup:: fleet::database:: fleet::serverless::)
+
+long-replica: deps ## Hold a replica to its limits for memory, write latency and a witness's catch-up; needs an idle machine
+	$(TEST) --lib -- --ignored --nocapture large_archive_scan
+	$(TEST) --test storage -- --ignored --nocapture --test-threads 1
 
 long-rabbitmq: deps ## Cook through RabbitMQ 4, alone and as a cluster, and kill the leader and a broker node; needs micromamba or conda
 	RABBITMQ_PREFIX=$$(scripts/find-rabbitmq) && export RABBITMQ_PREFIX && $(TEST) --test system rabbitmq -- --ignored --test-threads 1
@@ -213,13 +206,14 @@ long-camera: deps ## Test the camera with its real model in a kitchen, and save 
 	tests/camera/run $(TARGET)/debug/brigade $(TARGET)/camera
 
 long-monitoring: deps ## Check the metrics, alerts and dashboard with promtool
-	scripts/with-promtool $(TEST_LIGHT) --test repository monitoring::
+	scripts/with-promtool $(TEST_LIGHT) --test repository -- monitoring::
 
 long-mutants: deps ## Apply each deliberate defect and run the test that must catch it: DEFECTS="lease-ignored no-fence-check"
 	scripts/mutants $(DEFECTS)
 
 ## Examples
-examples: build ## Test the Python package, and the shell, Universal Robots, Modbus, camera and Square examples
+examples: deps ## Test the Python package, and the shell, Universal Robots, Modbus, camera and Square examples
+	$(BUILD_TESTED)
 	scripts/test-examples $(TARGET)/debug/brigade light
 
 example-opcua: deps ## Test the OPC UA example
@@ -283,6 +277,9 @@ bench-witness: deps ## Measure orders and failovers with a witness that is 80 ms
 bench-archive: deps ## Measure the restart and replacement of a replica with 1,000,000 archived orders; needs 15 GB in FIGURES_DIR
 	$(TEST) --lib million_archived_orders -- --ignored --nocapture
 
+bench-outages: deps ## Count the pizzas that outages of different lengths cost, in virtual time
+	$(TEST) --test simulation -- --ignored --nocapture outages
+
 bench-report: deps ## Cook the busiest day of an export in virtual time, and measure its report and its replay: FILE=orders.csv
 	DAY_FILE=$(abspath $(FILE)) $(TEST) --test simulation -- --ignored --nocapture busiest_day_of_export
 
@@ -302,8 +299,8 @@ deb: release-build ## Build the Debian packages for this machine
 deb-arm64: deps ## Build the Debian packages for arm64 on another kind of machine; PROFILE=debug is quicker
 	programs=$$(scripts/build-arm64 $(or $(PROFILE),release) $(PACKAGED)) && scripts/deb $(TARGET)/arm64/packages "$$programs"
 
-compose-test: release-build ## Run docker-compose.yml and kill its containers; needs root
-	python3 tests/compose/run.py $(TARGET)/release/brigade $(TARGET)/compose $(PROFILES)
+compose-test: deps ## Build the image from source, run docker-compose.yml and kill its containers; needs root
+	python3 -B tests/compose/run.py $(TARGET)/compose $(PROFILES)
 
 kubernetes-test: deps ## Validate the Kubernetes manifests, and run their pods as processes; needs root
 	$(BUILD_TESTED)

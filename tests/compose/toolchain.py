@@ -1,4 +1,4 @@
-"""Completes the substitute for Rust's image with this machine's toolchain and with all crates, so that a build in it needs no network."""
+"""Adds this machine's toolchain and all crates to the substitute for Rust's image, so that it needs no network."""
 
 import hashlib
 import shutil

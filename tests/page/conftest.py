@@ -10,6 +10,11 @@ from kitchen import Kitchen
 from servers import run_chain
 
 
+def pytest_collection_modifyitems(items):
+    """Keeps only the tests of one shard, if scripts/suites names one."""
+    items[:] = items[int(os.environ.get("SHARD", "0")) :: int(os.environ.get("SHARDS", "1"))]
+
+
 @pytest.fixture(scope="session")
 def program():
     return os.environ["PROGRAM"]

@@ -41,7 +41,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(100);
 const LOOK_PAUSE: Duration = Duration::from_millis(400);
 
 #[tokio::test]
-#[ignore = "the simulation runs it on a simulated machine"]
+#[ignore = "not a test: the simulation runs it on a simulated machine"]
 async fn run_clients() {
     if std::env::var_os("MACHINE_ADDRESS").is_none() {
         return eprintln!("This program works only inside the simulation");

@@ -21,7 +21,7 @@ fn ends_with_newest_rules(log: &[Entry]) -> bool {
 }
 
 #[test]
-#[ignore = "writes the golden logs of a new release: see docs/develop/rules-versions.md"]
+#[ignore = "not a test: writes the golden logs of a new release: see docs/develop/rules-versions.md"]
 fn write_golden_logs_for_this_release() {
     let directory =
         Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../tests/golden/releases/{}", Rules::NEWEST));

@@ -121,7 +121,7 @@ fn script_keeps_invariants_under_every_rules_version() {
 }
 
 #[test]
-#[ignore = "records the script for a new rules version; see docs/develop/rules-versions.md"]
+#[ignore = "not a test: records the script for a new rules version; see docs/develop/rules-versions.md"]
 fn write_golden_script() {
     let releases = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/golden/releases");
     for rules in (1..=Rules::NEWEST.0).map(Rules) {

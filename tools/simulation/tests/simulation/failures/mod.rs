@@ -35,12 +35,15 @@ fn run_case(cases: &[Case], number: usize, is_shown: bool) -> Verdict {
     }
 }
 
-/// Runs the cases on all cores. Returns the number of cases in which every failure occurred.
-fn run_cases(cases: &[Case]) -> usize {
-    run_sample(cases, 0..cases.len())
+/// Returns the turns that belong to `SHARD` of `SHARDS`, or all of them.
+fn select_turns(cases: &[Case]) -> Range<usize> {
+    let read = |name, default| std::env::var(name).map_or(default, |text| text.parse().expect("a whole number"));
+    let start = |shard| cases.len() * shard / read("SHARDS", 1);
+    start(read("SHARD", 0))..start(read("SHARD", 0) + 1)
 }
 
-/// Like `run_cases`, for some turns of the mixed order. These cases are always the same, and keep their numbers.
+/// Runs some turns of the mixed order on all cores. These cases are always the same, and keep their numbers. Returns the number of cases
+/// in which every failure occurred.
 fn run_sample(cases: &[Case], turns: Range<usize>) -> usize {
     if let Some(number) = std::env::var("CASE").ok().and_then(|text| text.parse::<usize>().ok()) {
         let verdict = run_case(cases, number, true);
@@ -84,7 +87,8 @@ fn sample_of_single_failures_is_safe_without_person() {
 #[test]
 #[ignore = "takes eight minutes of processor time; `make long-failures` runs it"]
 fn every_single_failure_is_safe_without_person() {
-    run_cases(&list_singles());
+    let singles = list_singles();
+    run_sample(&singles, select_turns(&singles));
 }
 
 /// The first failure can keep the second device from ever getting its action, so not every pair occurs.
@@ -92,10 +96,12 @@ fn every_single_failure_is_safe_without_person() {
 #[ignore = "runs thousands of cases"]
 fn every_pair_of_failures_is_safe_without_person() {
     let pairs = list_pairs();
-    assert!(run_cases(&pairs) > pairs.len() / 2);
+    let turns = select_turns(&pairs);
+    assert!(run_sample(&pairs, turns.clone()) > turns.len() / 2);
 }
 
 #[test]
 fn late_sensor_causes_no_question_failure_or_remake() {
-    run_cases(&list_late_sensors());
+    let cases = list_late_sensors();
+    run_sample(&cases, 0..cases.len());
 }
