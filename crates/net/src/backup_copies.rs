@@ -36,6 +36,10 @@ pub struct Copies {
     failures: Arc<Mutex<Failures>>,
 }
 
+// Release 0.4.0 had these traits, which the mutex does not pass on.
+impl std::panic::UnwindSafe for Copies {}
+impl std::panic::RefUnwindSafe for Copies {}
+
 /// The attempts that have failed since the last success.
 #[derive(Debug, Default)]
 struct Failures {

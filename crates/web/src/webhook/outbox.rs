@@ -20,6 +20,10 @@ const PAUSE_MS_MAX: u64 = 60_000;
 #[non_exhaustive]
 pub struct Outbox(Arc<Mutex<Channels>>);
 
+// Release 0.4.0 had these traits, which the mutex does not pass on.
+impl std::panic::UnwindSafe for Outbox {}
+impl std::panic::RefUnwindSafe for Outbox {}
+
 /// The result of sending a message once.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
