@@ -92,9 +92,8 @@ impl Days {
         let starts =
             firsts.filter_map(|(orders, ms)| (origin_ms + orders.first()?.arrival.at + ms).checked_sub(midnight_ms));
         let start_hour = (starts.min().unwrap_or(0) / HOUR_MS).min(23);
-        let mut calendar = Calendar::default();
-        calendar.zone = zone;
-        calendar.day_start = jiff::civil::time(start_hour as i8, 0, 0, 0);
+        let calendar =
+            Calendar { zone, day_start: jiff::civil::time(start_hour as i8, 0, 0, 0), ..Calendar::default() };
         Ok(Self { date, orders: [earlier, file.list_orders()].concat(), origin_ms, calendar })
     }
 
