@@ -97,17 +97,15 @@ async fn old_and_new_instance_share_database() {
     check_allergy(&old, &new, &mut line).await;
 }
 
-/// The old instance must fail, instead of passing an order on without its allergy.
+/// The old instance must pass an order on with the allergy that the new one has stored, and keep it through an edit.
 async fn check_allergy(old: &OldInstance, new: &Instance, line: &mut Line) {
     line.url.clone_from(&new.url);
     declare(line, &["milk"]).await;
     assert_eq!(new.route("o1", &avoid("nuts")).await, "k1");
     line.url.clone_from(&old.1);
     line.kitchen.work();
-    assert_eq!(line.try_send(&line.kitchen.id, &json!(line.kitchen.request()), 0).await.0, 503);
-    let edit = plain().patch(format!("{}{ORDER}", old.1)).bearer_auth(ROOT).json(&json!({ "note": "thin" }));
-    assert_eq!(edit.send().await.unwrap().status(), 503);
-    line.url.clone_from(&new.url);
     line.turn(0).await;
     assert_eq!(list_kept(line), ["nuts"]);
+    call(&old.1, Method::PATCH, ORDER, json!({ "note": "thin" })).await;
+    assert_eq!(new.get(ORDER).await["allergy"]["avoid"], json!(["nuts"]));
 }
