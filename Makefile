@@ -84,7 +84,7 @@ long-ci: deps ## Run the suites that CI runs after `make test`
 	scripts/suites --ci long
 
 release-check: ## Run the stale suites of tests/suites.toml, oldest first: MINUTES=60 SUITES="long-page long-day" FRESH=1
-	@scripts/suites $(if $(FRESH),--fresh) $(if $(MINUTES),--minutes $(MINUTES)) $(SUITES)
+	@scripts/suites $(if $(filter-out 0,$(FRESH)),--fresh) $(if $(MINUTES),--minutes $(MINUTES)) $(SUITES)
 
 test-views: deps ## Open every view of the web pages in Chromium, and work through a shift, the counter and allergies
 	$(BUILD_TESTED)

@@ -5,7 +5,7 @@ import subprocess
 import sys
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import tomllib
 
@@ -13,7 +13,9 @@ ROOT = Path(__file__).resolve().parent.parent
 TABLE = ROOT / "tests/suites.toml"
 SHARD_MINUTES_MAX = 30
 ALWAYS_WATCHED = ["Cargo.toml", "Cargo.lock", ".cargo", ":!tests/results.toml", ":!tests/suites.toml"]
-IGNORED_TEST = re.compile(r'^ *#\[(?:cfg_attr\(.*)?ignore\b(?! = "not a test)(?s:.*?)\bfn (\$?\w+)', re.MULTILINE)
+IGNORED_TEST = re.compile(
+    r'^ *(?:#\[.*\] *)?#\[(?:cfg_attr\(.*)?ignore\b(?! = "not a test)(?s:.*?)\bfn (\$?\w+)', re.MULTILINE
+)
 
 # What a suite can need from the machine, and a command that succeeds if the machine has it.
 NEEDS = {
@@ -62,10 +64,21 @@ def read_makefile() -> str:
     return (ROOT / "Makefile").read_text()
 
 
+def read_suite(name: str, keys: dict[str, Any]) -> Suite:
+    types: dict[str, Any] = {"command": str, "ci": str, "minutes": (int, float), "shards": int}
+    try:
+        suite = Suite(name, **keys)
+    except TypeError as error:
+        raise ValueError(f"{name}: {str(error).removeprefix('Suite.__new__() ')}") from error
+    if wrong := [key for key, value in keys.items() if not isinstance(value, types.get(key, list))]:
+        raise ValueError(f"{name}.{wrong[0]} has the wrong type")
+    return suite
+
+
 def read_suites(text: str) -> dict[str, Suite]:
     try:
-        return {name: Suite(name, **keys) for name, keys in tomllib.loads(text).items()}
-    except (tomllib.TOMLDecodeError, TypeError) as error:
+        return {name: read_suite(name, keys) for name, keys in tomllib.loads(text).items()}
+    except ValueError as error:
         sys.exit(f"tests/suites.toml is invalid: {error}")
 
 

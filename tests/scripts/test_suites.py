@@ -140,6 +140,11 @@ class SuitesTest(ProjectTest):
         self.write("tests/results.toml", 'a = { commit = "0123456789ab", minutes = 1.0, result = "passed" }')
         self.assert_runs("a", ["a"])
 
+    def test_damaged_results_are_named(self):
+        for text in ("<<<<<<< HEAD", "a = 3", 'a.result = "passed"', "parts.shard-0.minutes = 1"):
+            self.write("tests/results.toml", text)
+            self.assertIn("tests/results.toml is damaged", self.check("--check", 1))
+
     def test_uncommitted_source_is_tested_but_not_recorded(self):
         self.check("a")
         recorded = self.read_results()
@@ -238,7 +243,7 @@ class SuitesTest(ProjectTest):
         self.assertEqual(self.read_results(), recorded)
 
     def test_ignored_test_needs_suite_that_runs_it(self):
-        self.write("a/lib.rs", '#[test]\n#[ignore = "slow"]\nasync fn sweep() {}\n')
+        self.write("a/lib.rs", '#[test] #[ignore = "slow"]\nasync fn sweep() {}\n')
         self.assertIn("The ignored test sweep in a/lib.rs belongs to no suite", self.check("--check", 1))
         self.commit({"tests/suites.toml": TABLE.replace('["a"]', '["a"], ignored = ["sweep"]')})
         self.assertIn("its command did not run sweep", self.check("a", 1))
@@ -255,7 +260,8 @@ class SuitesTest(ProjectTest):
             ("minutes = 20", "minutes = 31", "a needs more shards"),
             ('["a"]', '["moved"]', "a watches moved, which is missing"),
             ('["root"]', '["rot"]', "rooted needs rot"),
-            ("shards = 2", "shard = 2", "unexpected keyword argument 'shard'"),
+            ("shards = 2", "shard = 2", "parts: got an unexpected keyword argument 'shard'"),
+            ('["a"]', '"a"', "a.watches has the wrong type"),
         ]
         for right, wrong, message in mistakes:
             self.write("tests/suites.toml", TABLE.replace(right, wrong))
