@@ -7,7 +7,8 @@ from pathlib import Path
 
 from engine import docker, inspect, run
 
-IMAGE_MB_MAX = 120
+# The most that the image may add to the program.
+OVERHEAD_MB_MAX = 40
 
 
 def check_contents(image):
@@ -16,7 +17,9 @@ def check_contents(image):
     text = docker("run", "--rm", "--network", "none", "--entrypoint", "cat", image, *files).stdout
     assert "librocksdb-sys" in text and "BEGIN CERTIFICATE" in text, f"{image} lacks the licences or the CAs"
     size = inspect(image)["Size"] / 1e6
-    assert size < IMAGE_MB_MAX, f"{image} has {size:.0f} MB, and the limit is {IMAGE_MB_MAX} MB"
+    program = docker("run", "--rm", "--network", "none", "--entrypoint", "stat", image, "--format", "%s", "/brigade")
+    overhead = size - int(program.stdout) / 1e6
+    assert overhead < OVERHEAD_MB_MAX, f"{image} adds {overhead:.0f} MB to the program, more than {OVERHEAD_MB_MAX} MB"
     return size
 
 
