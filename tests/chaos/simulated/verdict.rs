@@ -25,6 +25,8 @@ pub struct Outcome {
     pub trace: u64,
     /// The failover time if the scenario has a goal, and otherwise the longest wait.
     pub waited_ms: u64,
+    /// When the first fault was repaired, in the time of the history.
+    pub first_repair_ms: Option<u64>,
 }
 
 /// Keeps the directory if the run fails, or if `CHAOS_KEEP` is set.
@@ -75,7 +77,8 @@ fn judge_run(run: &mut Run, scenario: &Scenario) -> Result<Outcome> {
         waited_ms = measure_failover_ms(&history, fault)?;
         ensure!(waited_ms <= goal.limit_ms, "{}: the failover took {waited_ms} ms", goal.name);
     }
-    Ok(Outcome { history, looks, denied_ms, trace: run.world.digest_trace(), waited_ms })
+    let first_repair_ms = run.injected.iter().map(|fault| fault.span_ms.end).min();
+    Ok(Outcome { history, looks, denied_ms, trace: run.world.digest_trace(), waited_ms, first_repair_ms })
 }
 
 fn is_every_device_answered(history: &History, since_ms: u64) -> bool {
