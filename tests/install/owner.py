@@ -56,10 +56,11 @@ def phone_rings_for_red_and_silence_and_again_when_they_end(network):
     kitchen.pair_devices(network, box)
     for machine in (*boxes, office):
         extend_configuration(machine, next(machine.home.rglob("[nb]*.toml")), "", ALLOW)
+    kitchen.wait_until_redundant(box)
     assert "no webhook receives alerts" in box.fail("brigade ctl webhooks test")
     read(box, "webhooks put phone http://10.0.0.1:8099/kitchen --alerts")
     read(box, "webhooks put pulse http://10.0.0.1:8099/pulse --heartbeat")
-    wait_for("a test from every node", lambda: box.start("brigade ctl webhooks test").prints("phone has taken"))
+    assert "phone has taken" in box.run("brigade ctl webhooks test")
     phone.wait_for("/kitchen", "kitchen.test")
     read(box, "webhooks put stuck http://10.0.0.1:8099/hang --alerts")
     assert "webhook stuck failed" in box.fail("brigade ctl webhooks test")
