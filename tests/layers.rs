@@ -30,6 +30,8 @@ const LIBRARIES: &[(&str, &[&str])] = &[
     ("ratatui", &["."]),
     ("if-addrs", &["crates/net"]),
     ("mdns-sd", &["crates/net"]),
+    ("sd-notify", &["crates/net"]),
+    ("tracing-appender", &["crates/net"]),
     (
         "flate2",
         &[".", "crates/api", "crates/backend", "crates/kitchen", "crates/web", "tools/bench", "tools/simulation"],

@@ -39,6 +39,7 @@ impl Client {
         let contact = Arc::new(Contact::default());
         let (sender, receiver) = mpsc::channel(options.capacity);
         let subscriptions = options.subscriptions;
+        #[cfg_attr(not(test), expect(clippy::disallowed_methods, reason = "its end closes `events`"))]
         let task = tokio::spawn(run(eventloop, client.clone(), subscriptions, contact.clone(), sender));
         Ok(Self { publisher: Publisher { client, contact }, events: Events::new(receiver, task) })
     }

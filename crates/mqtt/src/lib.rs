@@ -5,6 +5,8 @@
 //!
 //! This crate knows nothing about topics or the kitchen. No other crate uses the MQTT client library directly.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods))]
+
 #[cfg(feature = "broker")]
 pub mod broker;
 mod client;

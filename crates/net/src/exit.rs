@@ -4,6 +4,9 @@ use std::error::Error;
 use std::ops::Deref;
 use std::process::ExitCode;
 
+#[cfg(feature = "server")]
+use crate::eprintln;
+
 /// The error that `anyhow::Error` and `Box<dyn Error>` refer to.
 type AnyError = dyn Error + Send + Sync + 'static;
 

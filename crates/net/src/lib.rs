@@ -1,4 +1,6 @@
-//! Utilities shared by all processes: clocks, secrets, signal handling, durable files and TLS.
+//! Utilities shared by all processes: clocks, secrets, signal handling, durable files, supervised tasks and TLS.
+
+#![cfg_attr(not(test), warn(clippy::disallowed_methods))]
 
 #[cfg(feature = "server")]
 pub mod address;
@@ -19,8 +21,12 @@ pub mod listener;
 #[cfg(feature = "server")]
 pub mod loopback;
 #[cfg(feature = "server")]
+pub mod output;
+#[cfg(feature = "server")]
 pub mod secret;
 pub mod shutdown;
 #[cfg(feature = "server")]
 mod silence;
+#[cfg(feature = "server")]
+pub mod task;
 pub mod tls;

@@ -8,6 +8,8 @@ use tracing_subscriber::field::RecordFields;
 use tracing_subscriber::fmt::FormatFields;
 use tracing_subscriber::fmt::format::{DefaultFields, Writer};
 
+use brigade_net::output::Log;
+
 /// Escapes the message and fields of a text log line. Colour codes in the rest of the line are preserved.
 pub struct EscapedFields;
 
@@ -19,18 +21,18 @@ impl<'writer> FormatFields<'writer> for EscapedFields {
     }
 }
 
-/// A writer that escapes control characters in JSON log lines. Each call writes one line to standard error. JSON's own escaping is not
+/// A writer that escapes control characters in JSON log lines. Each call writes one line to the log. JSON's own escaping is not
 /// enough, because it only covers control characters below U+0020.
 pub struct EscapedLines;
 
 impl Write for EscapedLines {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         let escaped = escape_controls(String::from_utf8_lossy(line).trim_end_matches('\n')) + "\n";
-        io::stderr().write_all(escaped.as_bytes()).map(|()| line.len())
+        Log::default().write_all(escaped.as_bytes()).map(|()| line.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        io::stderr().flush()
+        Ok(())
     }
 }
 

@@ -3,6 +3,8 @@
 //!
 //! This crate does not depend on the kitchen or the main backend. The controller's `http` module and the backend use it.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods))]
+
 pub mod access;
 pub mod calendar;
 mod describe;

@@ -1,17 +1,24 @@
 //! Logging and metrics for a process. Logs are written to standard error, either as text or as one JSON object per line, and never contain
 //! secrets. Counters and durations are recorded for Prometheus.
 
+use std::backtrace::{Backtrace, BacktraceStatus};
 use std::io::IsTerminal;
+use std::panic::PanicHookInfo;
 use std::sync::OnceLock;
 use std::time::Duration;
 
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 use serde::{Deserialize, Serialize};
+use tokio_util::sync::CancellationToken;
 use tracing::{Level, Metadata};
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::{LevelFilter, filter_fn};
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
+
+use brigade_net::output::{Log, count_dropped_lines, queue_log};
+use brigade_net::shutdown;
+use brigade_net::task::{self, Task};
 
 use super::escape::{EscapedFields, EscapedLines};
 
@@ -40,6 +47,17 @@ pub enum LogFormat {
     Json,
 }
 
+/// Prepares a program that runs until it is stopped: a log that never makes it wait, signals, and the watchdog for its tasks. Returns a
+/// token that is cancelled by a signal or a failed task. The program must end with `brigade_net::output::conclude`.
+pub fn start_daemon(options: &Options) -> std::io::Result<CancellationToken> {
+    queue_log();
+    start(options);
+    std::panic::set_hook(Box::new(log_panic));
+    let stop = shutdown::on_signals()?;
+    task::start_watchdog(&stop)?;
+    Ok(stop)
+}
+
 /// Starts logging. `RUST_LOG` overrides the configured filter. If the filter is invalid, `info` is used.
 pub fn start(options: &Options) {
     let filter = EnvFilter::try_from_default_env()
@@ -48,13 +66,19 @@ pub fn start(options: &Options) {
     let is_debugging = filter.max_level_hint() >= Some(LevelFilter::DEBUG);
     let quiet = filter_fn(move |line| is_debugging || !is_raft_retry(line));
     let colours = std::io::stderr().is_terminal();
-    let logs = tracing_subscriber::fmt().with_env_filter(filter).with_ansi(colours).with_writer(std::io::stderr);
+    let logs = tracing_subscriber::fmt().with_env_filter(filter).with_ansi(colours).with_writer(Log::default);
     let started = match options.format {
         LogFormat::Text => logs.with_target(false).fmt_fields(EscapedFields).finish().with(quiet).try_init(),
         LogFormat::Json => logs.json().flatten_event(true).with_writer(|| EscapedLines).finish().with(quiet).try_init(),
     };
     // Tests start logging several times in one process. Only the first call has an effect.
     drop(started);
+}
+
+/// The standard hook would wait for a full pipe.
+fn log_panic(panic: &PanicHookInfo<'_>) {
+    let backtrace = Some(Backtrace::capture()).filter(|it| it.status() == BacktraceStatus::Captured);
+    tracing::error!(backtrace = backtrace.map(tracing::field::display), "A thread {panic}");
 }
 
 /// Returns true if the log line is openraft's report that a request to a peer has failed. Every such failure is logged, which produces
@@ -78,7 +102,7 @@ const UPKEEP: Duration = Duration::from_secs(5);
 
 /// Names and descriptions of the recorded metrics. A name ending in `_total` is a counter, and one ending in `_duration_seconds` is a
 /// histogram. All other metrics are gauges.
-const RECORDED: [(&str, &str); 18] = [
+const RECORDED: [(&str, &str); 20] = [
     ("brigade_backend_exchanges_total", "Exchanges with kitchens."),
     ("brigade_backend_http_request_duration_seconds", "Duration of requests to the backend, by kind and route."),
     ("brigade_backend_http_requests_total", "Requests to the backend, by kind, route and status."),
@@ -99,6 +123,8 @@ const RECORDED: [(&str, &str); 18] = [
     ("brigade_certificate_expiry_timestamp_seconds", "Time when the certificate expires, in seconds since 1970."),
     ("brigade_http_request_duration_seconds", "Duration of requests to this replica, by kind and route."),
     ("brigade_http_requests_total", "Requests to this replica, by kind, route and status."),
+    ("brigade_log_lines_dropped_total", "Log lines that were dropped, because the log was closed, full or not read."),
+    ("brigade_task_restarts_total", "Restarts of a task that had panicked or hung, by task."),
     ("brigade_traces_total", "Order traces, by result: sent to the collector, or lost."),
 ];
 
@@ -115,15 +141,20 @@ pub fn record() -> impl Fn() -> String + Send + Sync + 'static {
         let _ = metrics::set_global_recorder(recorder);
         RECORDED.into_iter().for_each(describe);
         let upkeep = handle.clone();
-        tokio::spawn(async move {
-            loop {
-                tokio::time::sleep(UPKEEP).await;
-                upkeep.run_upkeep();
-            }
-        });
+        Task::restartable("metrics", move || drain_samples(upkeep.clone())).spawn();
         handle
     });
-    move || recorder.render()
+    move || {
+        metrics::counter!("brigade_log_lines_dropped_total").absolute(count_dropped_lines());
+        recorder.render()
+    }
+}
+
+async fn drain_samples(recorder: PrometheusHandle) {
+    loop {
+        task::pause(UPKEEP).await;
+        recorder.run_upkeep();
+    }
 }
 
 fn describe((name, help): (&'static str, &'static str)) {

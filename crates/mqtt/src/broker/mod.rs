@@ -25,6 +25,7 @@ use mqtt5::broker::config::{BrokerConfig, RateLimitConfig, StorageBackend, Stora
 use mqtt5::broker::{BrokerShutdownHandle, MqttBroker};
 use tokio::sync::Notify;
 
+use brigade_net::task::{self, Task};
 use brigade_net::tls::{Acceptor, Identity};
 
 pub use access::Access;
@@ -111,7 +112,7 @@ impl Broker {
     }
 
     /// Returns a function that makes the broker read its password and ACL files now, instead of within a few seconds.
-    pub fn reloader(&self) -> impl Fn() + Send + Sync + use<> {
+    pub fn reloader(&self) -> impl Fn() + Clone + Send + Sync + use<> {
         let reload = self.reload.clone();
         move || reload.notify_one()
     }
@@ -174,8 +175,14 @@ async fn run(options: &Options, reload: Arc<Notify>, started: &Sender<Started>) 
         _ = ready.wait_for(|is_ready| *is_ready) => {}
     }
     let _ = started.send(Ok((address, shutdown)));
-    if let Err(error) = run.await {
-        tracing::error!(%error, "The embedded broker failed");
+    let run = async {
+        tokio::select! {
+            ended = run => ended,
+            never = task::keep_turning() => never,
+        }
+    };
+    if let Err(error) = Task::essential("broker", run).await {
+        task::fail(&format!("the embedded broker has failed: {error}"));
     }
     Ok(())
 }
@@ -184,7 +191,7 @@ async fn run(options: &Options, reload: Arc<Notify>, started: &Sender<Started>) 
 fn guarded(broker: MqttBroker, options: &Options, reload: Arc<Notify>) -> Result<MqttBroker, String> {
     let Some(access) = &options.access else { return Ok(broker) };
     let access_control = Arc::new(AccessControl::new(access.clone())?);
-    tokio::spawn(access_control.clone().follow(broker.router(), reload));
+    Task::essential("broker-access", access_control.clone().follow(broker.router(), reload)).spawn();
     Ok(broker.with_auth_provider(access_control))
 }
 
@@ -197,7 +204,8 @@ fn has_front(options: &Options) -> bool {
 fn spawn_front(options: &Options, inside: SocketAddr) -> Result<SocketAddr, String> {
     let listener = brigade_net::listener::bind(options.address).map_err(|error| error.to_string())?;
     let address = listener.local_addr().map_err(|error| error.to_string())?;
-    tokio::spawn(front::serve(listener, options.identity.clone().map(Acceptor::for_mqtt), inside));
+    let acceptor = options.identity.clone().map(Acceptor::for_mqtt);
+    Task::essential("broker-front", front::serve(listener, acceptor, inside)).spawn();
     Ok(address)
 }
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use tokio::net::TcpStream;
 
+use crate::println;
 use crate::tls::Dialer;
 use crate::tls::validity::is_clock_plausible;
 use brigade_types::text::escape_controls;

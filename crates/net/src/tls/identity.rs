@@ -106,6 +106,12 @@ pub async fn follow(identities: Vec<Arc<Identity>>, stop: CancellationToken) {
     }
 }
 
+/// Runs `follow` in the background.
+pub fn spawn_renewal(identities: Vec<Arc<Identity>>, stop: &CancellationToken) {
+    let stop = stop.clone();
+    crate::task::Task::restartable("certificates", move || follow(identities.clone(), stop.clone())).spawn();
+}
+
 fn check(identity: &Identity) {
     let path = identity.path().display().to_string();
     match identity.refresh() {

@@ -57,7 +57,7 @@ use rustls::pki_types::pem::PemObject;
 pub use acceptor::Acceptor;
 pub use dialer::Dialer;
 #[cfg(feature = "server")]
-pub use identity::{Identity, follow};
+pub use identity::{Identity, follow, spawn_renewal};
 #[cfg(feature = "server")]
 pub use node::Node;
 #[cfg(feature = "server")]

@@ -19,8 +19,11 @@ use tower::util::BoxCloneSyncService;
 
 use super::{Dialer, Stream};
 
-/// Timeout for establishing a connection, including all handshakes.
+/// Timeout for establishing a TCP connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The same including all handshakes, which take four round trips.
+const HANDSHAKES_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Time after which an unused connection is closed. Must be shorter than the server's idle timeout.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
@@ -41,7 +44,7 @@ impl PeerHttp {
     pub fn new(dialer: &Dialer) -> Self {
         let dialer = dialer.clone();
         let connector = tower::service_fn(move |uri: Uri| {
-            let connecting = timeout(CONNECT_TIMEOUT, connect(dialer.clone(), uri));
+            let connecting = timeout(HANDSHAKES_TIMEOUT, connect(dialer.clone(), uri));
             async move { connecting.await?.map(TokioIo::new) }
         });
         let mut builder = Client::builder(TokioExecutor::new());
@@ -63,9 +66,11 @@ impl PeerHttp {
             return;
         }
         let http = self.clone();
-        tokio::spawn(async move {
+        crate::task::spawn_brief(async move {
             // The response does not matter, but the connection is reused only once it has been read.
-            let _ = timeout(2 * CONNECT_TIMEOUT, async { http.get(&url).await.ok()?.bytes().await.ok() }).await;
+            let _ =
+                timeout(HANDSHAKES_TIMEOUT + CONNECT_TIMEOUT, async { http.get(&url).await.ok()?.bytes().await.ok() })
+                    .await;
             http.connecting.lock().remove(&url);
         });
     }
