@@ -8,6 +8,12 @@
 //! The program consists of the libraries in `crates/`, re-exported here under short names for tests and benchmarks.
 //! docs/develop/architecture.md shows how they depend on each other.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods))]
+
+// Unlike the standard macros, these don't panic if the reader has gone.
+#[macro_use(print, println, eprintln)]
+extern crate brigade_net;
+
 pub mod cli;
 
 pub use brigade_backend as backend;

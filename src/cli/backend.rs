@@ -23,7 +23,8 @@ use crate::backend::{Backend, NewToken, Options, check_new_id, contains_password
 use crate::tls::{self, Acceptor, Dialer, Identity};
 use crate::web::access::token::LENGTH_MIN as TOKEN_LENGTH_MIN;
 use crate::web::{Limits, serve_with};
-use crate::{protocol, shutdown, telemetry};
+use crate::{protocol, telemetry};
+use brigade_net::task::{self, Task};
 
 /// Exit code for an invalid configuration.
 const INVALID_CONFIGURATION: u8 = 2;
@@ -227,7 +228,7 @@ pub(super) async fn serve(options: Options, config: Option<&Path>) -> ExitCode {
 
 async fn serve_until_stopped(options: Options) -> Result<()> {
     raise_open_files();
-    telemetry::start(&options.log);
+    let stop = telemetry::start_daemon(&options.log)?;
     let (configured, options) = (options.listen.ip(), identity::follow_machine(options));
     identity::check_address(&options)?;
     identity::update_certificate(&options, &mut Default::default()).await;
@@ -235,7 +236,6 @@ async fn serve_until_stopped(options: Options) -> Result<()> {
         tracing::warn!("operator_token could be guessed: use at least {TOKEN_LENGTH_MIN} random characters");
     }
     let _recorder = telemetry::record();
-    let stop = shutdown::on_signals()?;
     // Bind the port before opening the database, so that a second instance fails with a port conflict rather than a database lock error.
     let listener = brigade_net::listener::bind(options.listen);
     let listener = listener.with_context(|| format!("can't listen on {}", options.listen))?;
@@ -244,14 +244,17 @@ async fn serve_until_stopped(options: Options) -> Result<()> {
     let acceptor = acceptor(&options, &stop)?;
     let authority = invitation::route_authority(&options)?;
     let (moving, ending) = (identity::run_until_moved(options.clone(), configured), stop.clone());
-    let moved = tokio::spawn(async move { ending.run_until_cancelled(moving).await.inspect(|_| ending.cancel()) });
+    let moved = async move { ending.run_until_cancelled(moving).await.inspect(|_| ending.cancel()) };
+    let moved = Task::essential("address", moved).spawn();
     let backend = Backend::open(options, stop.clone()).await?;
     let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
     let connections_max = files.saturating_sub(FILES_RESERVED).max(files / 2).min(CONNECTIONS_MAX) as usize;
     let limits = Limits { connections_max, ..Limits::default() };
-    let background = tokio::spawn(backend.clone().run(dialer, stop.clone()));
+    let background = task::fail_unless_stopped("backend", backend.clone().run(dialer, stop.clone()), stop.clone());
+    let background = Task::essential("backend", background).spawn();
     println!("listens at {}://{address}", if acceptor.is_some() { "https" } else { "http" });
-    serve_with(listener, backend.router().merge(authority), limits, acceptor, stop).await?;
+    Task::essential("api-server", serve_with(listener, backend.router().merge(authority), limits, acceptor, stop))
+        .await?;
     background.await?;
     moved.await?.map_or(Ok(()), |moved| Err(moved.into()))
 }
@@ -260,7 +263,7 @@ async fn serve_until_stopped(options: Options) -> Result<()> {
 fn acceptor(options: &Options, stop: &CancellationToken) -> Result<Option<Acceptor>> {
     let (Some(cert), Some(key)) = (&options.tls_cert, &options.tls_key) else { return Ok(None) };
     let identity = Identity::load(cert, key)?;
-    tokio::spawn(tls::follow(vec![identity.clone()], stop.clone()));
+    tls::spawn_renewal(vec![identity.clone()], stop);
     Ok(Some(Acceptor::open(identity)))
 }
 

@@ -8,8 +8,8 @@ use anyhow::{Result, bail};
 
 use crate::mqtt::broker::{Access, Options};
 use crate::node::start_broker;
+use crate::telemetry;
 use crate::tls::{self, Identity};
-use crate::{shutdown, telemetry};
 
 #[derive(clap::Args)]
 pub struct Args {
@@ -30,15 +30,13 @@ pub struct Args {
 /// Runs the broker until SIGTERM.
 pub async fn run(args: Args) -> Result<()> {
     super::backend::raise_open_files();
-    telemetry::start(&telemetry::Options::default());
-    let stop = shutdown::on_signals()?;
+    let stop = telemetry::start_daemon(&telemetry::Options::default())?;
     let options = options(args)?;
     let shown: Vec<Arc<Identity>> = options.identity.iter().cloned().collect();
     let broker = tokio::task::spawn_blocking(move || start_broker(options, "--listen")).await??;
     println!("{}", broker.url());
-    let renewing = tokio::spawn(tls::follow(shown, stop.clone()));
+    tls::spawn_renewal(shown, &stop);
     stop.cancelled().await;
-    renewing.await?;
     tokio::task::spawn_blocking(move || broker.stop()).await?;
     Ok(())
 }

@@ -6,7 +6,7 @@ use std::process::{Command, ExitCode};
 
 use crate::config::Config;
 use crate::http::access::Mode;
-use crate::{node, shutdown, telemetry};
+use crate::{node, telemetry};
 
 /// Exit code for an invalid configuration.
 const INVALID_CONFIGURATION: u8 = 2;
@@ -44,8 +44,7 @@ pub(super) async fn serve(path: &Path) -> ExitCode {
     };
     // Each API connection and each open RocksDB file needs a file descriptor.
     super::backend::raise_open_files();
-    telemetry::start(&config.log);
-    let stop = match shutdown::on_signals() {
+    let stop = match telemetry::start_daemon(&config.log) {
         Ok(stop) => stop,
         Err(error) => return super::exit_code(Err(anyhow::Error::from(error))),
     };
@@ -63,6 +62,7 @@ pub(super) async fn serve(path: &Path) -> ExitCode {
 pub(super) fn restart(server: &str, path: &Path) -> ExitCode {
     let running = Some(PathBuf::from("/proc/self/exe")).filter(|program| program.exists());
     let program = running.or_else(|| std::env::current_exe().ok()).unwrap_or_else(|| "brigade".into());
+    brigade_net::output::close_log();
     let error = Command::new(program).arg0("brigade").args([server, "--config"]).arg(path).exec();
     eprintln!("brigade: the server can't restart itself ({error}): start it again");
     ExitCode::FAILURE

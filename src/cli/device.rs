@@ -12,7 +12,7 @@ use brigade_web::invitation::{Code, Kind};
 
 use super::mishap::Mishap;
 use crate::device::line::{self, Line, LineHandle};
-use crate::{protocol, shutdown, telemetry};
+use crate::{protocol, telemetry};
 
 /// Arguments of `brigade device`. They override the settings in the line file.
 #[derive(clap::Args)]
@@ -62,8 +62,7 @@ enum Input {
 
 /// Runs the devices until SIGTERM.
 pub async fn run(args: Args) -> Result<()> {
-    telemetry::start(&telemetry::Options::default());
-    let stop = shutdown::on_signals()?;
+    let stop = telemetry::start_daemon(&telemetry::Options::default())?;
     let faults = args.faults_from_stdin.then(read_faults);
     let code = args.join.as_deref().map(|code| Code::parse_as(code, Kind::Device)).transpose()?;
     let mut line = args.line()?;
@@ -94,6 +93,7 @@ async fn run_line(line: Line, mut faults: Option<mpsc::Receiver<Input>>, stop: &
 fn read_faults() -> mpsc::Receiver<Input> {
     // A capacity of 1 is enough, because the pipe already buffers the input.
     let (sender, receiver) = mpsc::channel(1);
+    #[cfg_attr(not(test), expect(clippy::disallowed_methods, reason = "it only waits for input"))]
     std::thread::spawn(move || {
         let lines = std::io::stdin().lines().map_while(Result::ok);
         lines.filter_map(|line| serde_json::from_str(&line).ok()).try_for_each(|fault| sender.blocking_send(fault))

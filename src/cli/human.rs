@@ -14,8 +14,8 @@ use crate::device::human::{self, PageAccess, Station};
 use crate::device::runtime;
 use crate::protocol::signature::PublicKey;
 use crate::protocol::{DeviceId, Id};
+use crate::telemetry;
 use crate::tls::{self, Acceptor, Dialer, Identity};
-use crate::{shutdown, telemetry};
 
 /// Minimum length of the page's token. Shorter tokens could be guessed.
 const TOKEN_CHARACTERS_MIN: usize = 16;
@@ -79,8 +79,7 @@ pub struct Args {
 
 /// Serves the page until SIGTERM.
 pub async fn run(args: Args) -> Result<()> {
-    telemetry::start(&telemetry::Options::default());
-    let stop = shutdown::on_signals()?;
+    let stop = telemetry::start_daemon(&telemetry::Options::default())?;
     let mut options = args.options()?;
     let mut watch = None;
     if let Some(code) = &args.join {
@@ -128,7 +127,7 @@ impl Args {
     fn acceptor(&self, stop: &CancellationToken) -> Result<Option<Acceptor>> {
         let (Some(cert), Some(key)) = (&self.tls_cert, &self.tls_key) else { return Ok(None) };
         let identity = Identity::load(cert, key)?;
-        tokio::spawn(tls::follow(vec![identity.clone()], stop.clone()));
+        tls::spawn_renewal(vec![identity.clone()], stop);
         Ok(Some(Acceptor::open(identity)))
     }
 }

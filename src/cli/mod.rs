@@ -134,7 +134,7 @@ pub fn main() -> ExitCode {
         }
     });
     runtime.shutdown_timeout(std::time::Duration::from_secs(5));
-    code
+    brigade_net::output::conclude(code)
 }
 
 #[cfg(test)]

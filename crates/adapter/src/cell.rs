@@ -90,6 +90,7 @@ pub(super) async fn run_with_setup(
     tokio::select! {
         results = join_all(devices) => results.into_iter().collect(),
         never = upgrade => never,
+        never = brigade_net::task::keep_turning() => never,
     }
 }
 

@@ -17,7 +17,7 @@ use crate::service::{self, Start};
 use crate::upgrade::Upgrade;
 use crate::{Cell, Machine, discover_kitchen, send_last_stop, trial};
 use brigade_net::exit::{exit_code, format_error};
-use brigade_net::shutdown;
+use brigade_net::task::Task;
 use brigade_protocol::{DeviceId, DeviceKind, Id, Lane};
 use brigade_web::invitation::{self, Code};
 use brigade_web::telemetry;
@@ -165,8 +165,8 @@ impl Args {
     }
 
     async fn connect_cell(&self, mut cell: Cell, declarations: Vec<Declarations>) -> Result<()> {
-        telemetry::start(&telemetry::Options::default());
-        let (stop, is_service) = (shutdown::on_signals()?, self.wants_service(&cell));
+        let stop = telemetry::start_daemon(&telemetry::Options::default())?;
+        let is_service = self.wants_service(&cell);
         let state_dir = if is_service { service::SYSTEM_STATE.into() } else { self.find_state_dir()? };
         let mut watch = None;
         if let Some(code) = self.parse_code()? {
@@ -195,8 +195,8 @@ impl Args {
         cell.is_simulated = self.simulated || (is_open(&cell) && cell.line.kitchen.as_str() == DEMO);
         let upgrade = self.start.as_ref().and_then(|_| Upgrade::of_this_process().ok());
         let setup = Setup { declarations, variables: self.variables.clone(), upgrade };
-        RemovalWatch::guard(watch, &stop, async { Ok(run_with_setup(&cell, &setup, &state_dir, &stop).await?) })
-            .await?;
+        let cooking = Task::essential("devices", run_with_setup(&cell, &setup, &state_dir, &stop));
+        RemovalWatch::guard(watch, &stop, async { Ok(cooking.await?) }).await?;
         setup.upgrade.iter().try_for_each(Upgrade::restart_if_due).context("can't start the new program")
     }
 

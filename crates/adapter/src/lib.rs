@@ -7,6 +7,12 @@
 //! A task passes from the session (`device`) to its lane's `worker`, which calls the machine through a `driver`. Results return through the
 //! `panel`.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods))]
+
+// Unlike the standard macros, these don't panic if the reader has gone.
+#[macro_use(print, println, eprintln)]
+extern crate brigade_net;
+
 mod belt;
 mod cell;
 mod changeover;

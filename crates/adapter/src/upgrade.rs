@@ -67,6 +67,7 @@ impl Upgrade {
             return Ok(());
         }
         info!("The adapter is restarting with the new program");
+        brigade_net::output::close_log();
         Err(std::process::Command::new(&self.program).args(std::env::args_os().skip(1)).exec())
     }
 

@@ -2,7 +2,12 @@
 
 use std::time::Duration;
 
+use brigade_net::task;
+
 use crate::core::Core;
+
+/// A task counts as dead once it has made no progress for this many times `database_timeout_ms`.
+pub(crate) const DEAD_CALLS: u64 = 30;
 
 /// Kinds of work, in the order in which they are refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,6 +54,20 @@ impl Core {
 
     pub(crate) fn note_pulse(&self, task: &'static str) {
         self.pulses.lock().insert(task, self.now().ms);
+    }
+
+    /// Fails the process once a background task is dead. It must stay so for a while, because all seem dead after a freeze.
+    pub(crate) async fn fail_on_dead_task(&self) {
+        let interval = Duration::from_millis(self.options().database_timeout_ms);
+        let mut checks = 0;
+        loop {
+            task::pause(interval.min(Duration::from_secs(1))).await;
+            let dead = self.find_stalled_task(DEAD_CALLS);
+            checks = dead.map_or(0, |_| checks + 1);
+            if let Some(name) = dead.filter(|_| checks == DEAD_CALLS) {
+                task::fail(&format!("the {name} has stalled"));
+            }
+        }
     }
 
     /// Returns a background task that has made no progress for the time of this many database calls.

@@ -7,6 +7,7 @@ use tokio::sync::{Notify, Semaphore};
 use tokio_util::sync::CancellationToken;
 
 use brigade_net::clock;
+use brigade_net::task::Task;
 use brigade_net::tls::Dialer;
 use brigade_web::webhook::Sender;
 
@@ -181,15 +182,16 @@ impl Backend {
         if let Err(error) = self.core.wait_for_kitchens().await {
             tracing::warn!(%error, "Failed to hold starts until the kitchens have reconnected: {}", error.explain());
         }
-        let webhooks = brigade_web::webhook::dispatch(self.store().clone(), self.webhook_sender.clone());
+        let webhooks = || brigade_web::webhook::dispatch(self.store().clone(), self.webhook_sender.clone());
         tokio::select! {
             () = stop.cancelled() => {}
             () = self.keeper.rounds() => {}
             () = self.feed.follow_changes() => {}
             () = self.exchange.share_bulletins() => {}
-            () = self.housekeeping.keep_house() => {}
-            () = webhooks => {}
-            () = crate::alerts::follow(self.clone()) => {}
+            () = Task::restartable("housekeeping", || self.housekeeping.keep_house()) => {}
+            () = Task::restartable("webhooks", webhooks) => {}
+            () = Task::restartable("alerts", || crate::alerts::follow(self.clone())) => {}
+            () = self.core.fail_on_dead_task() => {}
             () = Poller::new(self.exchange.clone(), &dialer).run() => {}
         }
     }

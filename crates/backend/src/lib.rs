@@ -16,6 +16,8 @@
 //!
 //! The backend talks to kitchens only through `protocol::exchange`. It uses the `kitchen` crate only to check recipes and settings.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods))]
+
 mod access;
 mod alerts;
 pub mod api;

@@ -27,6 +27,7 @@ impl Consent<'_> {
         std::io::stdout().flush()?;
         let (sender, answer) = tokio::sync::oneshot::channel();
         // A blocking task of the runtime would keep the process alive after Ctrl-C.
+        #[cfg_attr(not(test), expect(clippy::disallowed_methods, reason = "it only waits for input"))]
         std::thread::spawn(move || {
             let mut line = String::new();
             let _ = sender.send(std::io::stdin().read_line(&mut line).map(|_| line));

@@ -8,14 +8,14 @@ use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 
 use crate::Backend;
+use crate::health::DEAD_CALLS;
 use brigade_web::telemetry;
 
 use super::extract::Operator;
 use super::problems::{Kind, Problem};
 
-/// A task counts as stalled, and then as dead, once it has made no progress for this many times `database_timeout_ms`.
+/// A task counts as stalled once it has made no progress for this many times `database_timeout_ms`.
 const STALLED_CALLS: u64 = 3;
-const DEAD_CALLS: u64 = 30;
 
 /// `GET /livez`: checks that the process is responding, and that no background task has stalled for good.
 #[utoipa::path(
@@ -28,6 +28,9 @@ const DEAD_CALLS: u64 = 30;
     extensions(("x-problems" = json!([Kind::Stalled]))),
 )]
 pub async fn livez(State(backend): State<Backend>) -> Result<&'static str, Problem> {
+    if let Some(failure) = brigade_net::task::find_failure() {
+        return Err(Problem::new(Kind::Stalled, format!("{failure}: restart this instance")));
+    }
     check_tasks(&backend, DEAD_CALLS).map(|()| "alive\n")
 }
 

@@ -15,6 +15,7 @@ use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use brigade_api::menu::MenuDocumentView;
+use brigade_net::task::{Task, spawn_brief, with_clone};
 use brigade_net::tls::Dialer;
 use brigade_protocol::envelope::{AnswerEnvelope, RequestEnvelope};
 use brigade_protocol::{Id, Millis};
@@ -135,10 +136,11 @@ impl Poller {
         for kitchen in mine {
             if !self.polled.contains_key(kitchen) {
                 let stop = self.exchange.stop.child_token();
-                let poll = poll(self.exchange.clone(), self.client.clone(), kitchen.clone());
+                let input = (self.exchange.clone(), self.client.clone(), kitchen.clone());
+                let poll =
+                    Task::restartable("poll", with_clone(input, |(exchange, client, id)| poll(exchange, client, id)));
                 let task = stop.clone().run_until_cancelled_owned(poll);
-                self.polled
-                    .insert(kitchen.clone(), (stop, tokio::spawn(async move { task.await.unwrap_or_default() })));
+                self.polled.insert(kitchen.clone(), (stop, spawn_brief(async move { task.await.unwrap_or_default() })));
             }
         }
     }

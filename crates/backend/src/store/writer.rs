@@ -29,7 +29,7 @@ pub(super) struct Writer(mpsc::Sender<Job>, Duration);
 impl Writer {
     pub(super) fn start(pool: AnyPool, timeout: Duration) -> Self {
         let (sender, jobs) = mpsc::channel(QUEUE_MAX);
-        tokio::spawn(run(pool, jobs));
+        brigade_net::task::Task::essential("database-writer", run(pool, jobs)).spawn();
         Self(sender, timeout)
     }
 

@@ -39,6 +39,7 @@ impl Terminal {
         let until = ended.clone();
         // The thread is never joined, because its read may block forever if the terminal is gone. The program exits anyway once the view
         // closes.
+        #[cfg_attr(not(test), expect(clippy::disallowed_methods, reason = "it only waits for input"))]
         std::thread::spawn(move || read(&inputs, &until));
         Ok((Self { terminal, ended }, received))
     }
