@@ -64,6 +64,7 @@ pub use orders::changes::OrderChange;
 pub use orders::editing::{Edit, Timing};
 pub use orders::numbering::BusinessDay;
 pub use orders::outage::Delay;
+pub use orders::standstill::StandstillWatch;
 pub use orders::stranded::Stranded;
 pub use outbox::{After, Instruction, Op, Params, Task};
 pub use people::{Clearance, Urgency};

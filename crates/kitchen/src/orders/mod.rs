@@ -29,6 +29,7 @@ mod retention;
 mod sales;
 mod shops;
 pub mod sides;
+pub(crate) mod standstill;
 pub mod status_index;
 pub mod stranded;
 

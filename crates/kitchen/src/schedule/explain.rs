@@ -305,6 +305,14 @@ fn lacks_oven(kitchen: &Kitchen, pizza: &Pizza) -> bool {
     kitchen.devices.values().any(|device| device.facts.can(Action::Bake)) && !prep::has_oven_for(kitchen, pizza)
 }
 
+/// Returns true if the pizza waits for something of its own: a person, the backend, an ingredient or a suitable oven. Other pizzas can pass it.
+pub(crate) fn is_set_aside(kitchen: &Kitchen, pizza: &Pizza) -> bool {
+    let is_queued = pizza.state == PizzaState::Queued;
+    pizza.gate.as_ref().is_some_and(|gate| gate.incident.is_some())
+        || (is_queued && (why_not_begun(kitchen, pizza).is_some() || !menu::has_ingredients(kitchen, pizza)))
+        || ((is_queued || pizza.state == PizzaState::Prepped) && lacks_oven(kitchen, pizza))
+}
+
 /// Explains why a pizza can't be started yet. Returns None unless its order is scheduled for later, or is waiting for a person or the
 /// backend.
 fn why_not_begun(kitchen: &Kitchen, pizza: &Pizza) -> Option<Explanation> {

@@ -56,6 +56,7 @@ mod safe_food;
 mod scenarios;
 mod script;
 mod sides;
+mod standstills;
 mod stopped_robots;
 mod stored_texts;
 mod stranded;

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use brigade_kitchen::{Event, Kitchen, Millis, OrderId, PizzaState, Question, Rules, Standing};
+use brigade_kitchen::{Event, Kitchen, Millis, OrderId, PizzaState, Question, Rules, Standing, StandstillWatch};
 
 use crate::run::Simulation;
 
@@ -22,6 +22,7 @@ pub struct Honesty {
     asked: BTreeSet<OrderId>,
     /// Time at which each order last moved, or had a visible reason to wait.
     moved_at: BTreeMap<OrderId, Millis>,
+    last_resort: StandstillWatch,
 }
 
 impl Honesty {
@@ -82,13 +83,21 @@ impl Simulation {
     pub fn check_progress(&mut self) {
         let kitchen = self.in_charge().map(|node| &self.nodes[node].kitchen);
         let Some(kitchen) = kitchen.filter(|k| k.rules() == Rules::NEWEST && !has_visible_reason(k)) else {
+            self.honesty.last_resort = StandstillWatch::default();
             return self.honesty.moved_at.clear();
         };
+        if !self.is_healed {
+            self.honesty.last_resort = StandstillWatch::default();
+        }
+        let false_alarm = self.honesty.last_resort.observe(kitchen, kitchen.now());
         let mut is_stuck =
             |id: &OrderId| *self.honesty.moved_at.entry(id.clone()).or_insert(self.now) + STANDSTILL_MS_MAX < self.now;
         let stuck = kitchen.active_orders().map(|order| &order.id).find(|id| is_stuck(id)).cloned();
         if let Some(id) = stuck {
             self.fail(format!("order {id} stands still, and the kitchen gives no reason"));
+        }
+        if let Some(waited_ms) = false_alarm {
+            self.fail(format!("a healthy kitchen raised the alarm that no pizza has advanced for {waited_ms} ms"));
         }
     }
 
