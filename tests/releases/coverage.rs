@@ -138,6 +138,9 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
         "OWN_DUE_TIMES" => matches!(&entry.command, Command::TakeAssignment(it) if it.ready_wall.is_some()
             && after.orders().any(|order| order.id == it.id && order.promised_at > order.placed_at + it.promise_ms)),
         "STATUS_INDEX" => applied.archive.iter().any(|row| row.key.starts_with(b"s/") && row.value.is_some()),
+        "WITHDRAWN_BLAME" => step.before.devices().any(|it| it.quarantine.is_some())
+            && matches!(entry.command, Command::RecordReport { .. })
+            && after.devices().all(|it| it.quarantine.is_none()),
         _ => panic!("describe the effect of Rules::{rule} here, and add it to the script"),
     }
 }

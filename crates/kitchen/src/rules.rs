@@ -147,8 +147,10 @@ impl Rules {
     pub const OWN_DUE_TIMES: Self = Self(10);
     /// Closed orders are listed by status (`orders::status_index`).
     pub const STATUS_INDEX: Self = Self(10);
+    /// A device is not blamed for a task that had already succeeded (`devices::blame`).
+    pub const WITHDRAWN_BLAME: Self = Self(11);
     /// Newest rules version that this release supports.
-    pub const NEWEST: Self = Self(10);
+    pub const NEWEST: Self = Self(11);
 }
 
 /// Defines one method for each change of behaviour. The method returns true from the given version on.
@@ -372,6 +374,8 @@ predicates! {
     reads_own_clocks: Self::OWN_DUE_TIMES,
     /// The archive lists closed orders by status.
     indexes_statuses: Self::STATUS_INDEX,
+    /// A report of timely success withdraws the failure and the quarantine that its delay has caused.
+    withdraws_blame: Self::WITHDRAWN_BLAME,
 }
 
 impl Rules {

@@ -76,12 +76,17 @@ fn escalate(kitchen: &mut Kitchen, id: &DeviceId, failures: u32, within_ms: u64)
 pub(crate) fn quarantine(kitchen: &mut Kitchen, id: &DeviceId, why: DeviceReason) {
     let (now, first_ms) = (kitchen.now(), kitchen.settings().quarantine_ms);
     let Some(device) = kitchen.devices.get_mut(id) else { return };
-    let doublings = device.quarantines.min(5);
+    let length_ms = measure_quarantine_ms(first_ms, device.quarantines);
     device.quarantines += 1;
     // Don't overwrite an existing quarantine, because it may require a manual release.
-    device.quarantine.get_or_insert(Quarantine { until: Some(now + (first_ms << doublings)) });
+    device.quarantine.get_or_insert(Quarantine { until: Some(now + length_ms) });
     device.recovery = Recovery::Clearing;
     announce_change(kitchen, id, why);
+}
+
+/// Returns the length of a quarantine that follows `earlier` others.
+pub(super) fn measure_quarantine_ms(first_ms: u64, earlier: u32) -> u64 {
+    first_ms << earlier.min(5)
 }
 
 /// Updates a device's record by removing all failures that involve the given item. This is called when the item keeps failing, which

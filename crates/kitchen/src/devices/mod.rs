@@ -2,6 +2,7 @@
 
 mod availability;
 pub mod belt;
+mod blame;
 pub mod ceiling;
 pub mod cleaning;
 mod clearing;
@@ -27,6 +28,7 @@ pub mod variation;
 // Entry points for other folders.
 pub(crate) use availability::{can_take_pizza, can_use_lane, count_unusable_lanes, is_available, is_operable};
 pub(crate) use belt::{begin_ride, report_fallen_pizzas, restart_spacing, update_belt};
+pub(crate) use blame::withdraw_blame;
 pub(crate) use ceiling::{check_bake, find_misfit, find_missing_path, may_bake};
 pub(crate) use cleaning::{confirm_cleaning, measure_until_cleaning, note_use, review_cleaning};
 pub(crate) use clearing::{clear_lanes, remake_missing_pizzas, self_test_passed, test_returned_devices};

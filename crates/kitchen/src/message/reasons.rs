@@ -49,6 +49,8 @@ pub(crate) enum DeviceReason {
     RecipeAtFault,
     #[error("its quarantine has ended")]
     QuarantineEnded,
+    #[error("it had finished its task in time")]
+    BlameWithdrawn,
     #[error("it is too cold")]
     TooCold,
     #[error("it is no longer preheating")]

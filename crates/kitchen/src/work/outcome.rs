@@ -169,6 +169,7 @@ fn judge_by_outcome(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome)
     match outcome {
         Outcome::Succeeded(_) => {
             kitchen.devices.record_success(&attempt.device);
+            devices::withdraw_blame(kitchen, attempt);
             devices::learn_from_attempt(kitchen, attempt);
             if attempt.id.task.job.action() == crate::Action::Unload {
                 kitchen.unproven.forget(&attempt.device);

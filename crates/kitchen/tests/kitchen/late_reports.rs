@@ -218,3 +218,18 @@ fn recorded_bake_includes_downtime_of_unknown_length() {
     let bake = line.pizza().history.iter().find(|past| past.job == Job::Bake).unwrap();
     assert_eq!(bake.started_at, Some(started_at - 3_000));
 }
+
+#[test]
+fn late_report_withdraws_blame_only_if_task_had_succeeded_before() {
+    for (ended_ms, is_measured, is_withdrawn) in [(100_000, true, true), (100_000, false, false), (0, true, false)] {
+        let mut line = running(Job::Finish);
+        line.outage(120_000);
+        line.tenure(Command::DeadlinesDue);
+        assert!(line.known("a1").quarantine.is_some());
+        line.now += 100;
+        let ages = Ages { began_ms: Some(120_000), ended_ms: Some(ended_ms), is_measured };
+        report(&mut line, "a1", |r| r.tasks[0].ages = Some(ages));
+        let robot = line.known("a1");
+        assert_eq!((robot.quarantine.is_none(), robot.failures.is_empty()), (is_withdrawn, is_withdrawn), "{ages:?}");
+    }
+}

@@ -21,7 +21,7 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 32] = [
+const CHAPTERS: [fn(&mut Line); 33] = [
     people::set_up,
     people::manage_tokens_and_webhooks,
     people::enrol,
@@ -47,6 +47,7 @@ const CHAPTERS: [fn(&mut Line); 32] = [
     absence::leave_kitchen_alone,
     arms::stop_inside_ovens,
     control::stand_still,
+    control::blame_robot_too_early,
     devices::retire_and_adopt,
     devices::use_layout,
     devices::refer_with_photo,
