@@ -4,13 +4,17 @@
 //! openraft's timers are fixed, and would abandon an election whose votes are still being synced. But every timed campaign starts with a
 //! pre-vote, so `network` holds pre-votes back. This affects only liveness: a node that does not campaign can't break a lease.
 
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
+
+use brigade_net::task::{self, Task};
 
 use crate::options::Options;
+use crate::stretch::stretch;
 use crate::types::Vote;
 
 /// An election gets at most 2^4 maximum election timeouts. By default, that is 4.8 s, which is also the longest pause after a repair.
@@ -24,6 +28,8 @@ pub(crate) struct Elections {
     timeout_min: Duration,
     timeout_max: Duration,
     state: Mutex<State>,
+    /// True while this replica's own work stands still.
+    is_stalled: AtomicBool,
 }
 
 #[derive(Default)]
@@ -51,7 +57,7 @@ struct Election {
 impl Elections {
     pub fn new(options: &Options) -> Self {
         let [timeout_min, timeout_max] = [options.election_min_ms, options.election_max_ms].map(Duration::from_millis);
-        Self { timeout_min, timeout_max, state: Mutex::default() }
+        Self { timeout_min, timeout_max, state: Mutex::default(), is_stalled: AtomicBool::new(false) }
     }
 
     /// Records that a vote has been saved. A committed vote ends the elections.
@@ -72,14 +78,14 @@ impl Elections {
     pub fn note_leader(&self, now: Instant) {
         let mut state = self.state.lock();
         state.silence = Some(Duration::ZERO);
-        if state.alarm_at.is_some_and(|at| now - at > self.timeout_min) {
+        if state.alarm_at.is_some_and(|at| now - at > stretch(self.timeout_min)) {
             state.refuted_at = Some(now);
         }
     }
 
     /// Returns true if the alarm was false, and the leader's lease would be valid. openraft does not restore a lease within a term.
     pub fn is_leader_alive(&self, now: Instant) -> bool {
-        self.state.lock().refuted_at.is_some_and(|at| now - at <= self.timeout_max)
+        self.state.lock().refuted_at.is_some_and(|at| now - at <= stretch(self.timeout_max))
     }
 
     /// Records that this process has been running for `span`.
@@ -95,19 +101,25 @@ impl Elections {
     }
 
     pub fn has_abdicated(&self, now: Instant) -> bool {
-        self.state.lock().abdicated_at.is_some_and(|at| now - at < ABDICATION * self.timeout_max)
+        self.state.lock().abdicated_at.is_some_and(|at| now - at < ABDICATION * stretch(self.timeout_max))
+    }
+
+    /// Records whether this replica's work stands still, and returns the previous value.
+    pub fn note_stall(&self, is_stalled: bool) -> bool {
+        self.is_stalled.swap(is_stalled, Relaxed)
     }
 
     /// Returns true if this replica may ask for pre-votes.
     pub fn may_campaign(&self, now: Instant) -> bool {
         let open = self.state.lock().open;
         let is_election_over = open.is_none_or(|election| now - election.voted_at >= self.measure_allowance());
-        is_election_over && self.has_missed_leader() && !self.is_leader_alive(now) && !self.has_abdicated(now)
+        let is_fit = !self.has_abdicated(now) && !self.is_stalled.load(Relaxed);
+        is_election_over && self.has_missed_leader() && !self.is_leader_alive(now) && is_fit
     }
 
     /// openraft waits for the maximum and the minimum timeout together, so this delays only a replica that has been paused.
     fn has_missed_leader(&self) -> bool {
-        let (state, limit) = (self.state.lock(), self.timeout_max + self.timeout_min / 3);
+        let (state, limit) = (self.state.lock(), stretch(self.timeout_max) + stretch(self.timeout_min) / 3);
         state.alarm_at.is_some() || state.silence.is_none_or(|silence| silence >= limit)
     }
 
@@ -118,18 +130,19 @@ impl Elections {
 
     fn measure_allowance(&self) -> Duration {
         let failures = self.state.lock().open.map_or(0, |election| election.failures);
-        self.timeout_max * (1 << failures.min(DOUBLINGS_MAX))
+        stretch(self.timeout_max) * (1 << failures.min(DOUBLINGS_MAX))
     }
 }
 
 /// Starts a task that counts the time for which this process runs. A pause of any length counts as one heartbeat interval.
 pub(crate) fn count_running_time(elections: &Arc<Elections>, options: &Options) {
     let (elections, interval) = (Arc::downgrade(elections), Duration::from_millis(options.heartbeat_ms));
-    tokio::spawn(async move {
+    let count = async move {
         while Weak::upgrade(&elections).map(|elections| elections.note_running(interval)).is_some() {
-            sleep(interval).await;
+            task::pause(interval).await;
         }
-    });
+    };
+    Task::essential("election-clock", count).spawn();
 }
 
 #[cfg(test)]

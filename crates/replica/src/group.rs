@@ -33,7 +33,7 @@ impl Group {
     pub async fn write(self: &Arc<Self>, raft: &Raft, entry: Arc<Entry>) -> Written {
         let (done, written) = oneshot::channel();
         if self.join(Proposal(entry), done) {
-            tokio::spawn(send(self.clone(), raft.clone()));
+            brigade_net::task::spawn_brief(send(self.clone(), raft.clone()));
         }
         written.await.unwrap_or(Err(RaftError::Fatal(Fatal::Stopped)))
     }

@@ -10,6 +10,8 @@
 //!
 //! Startup: `open` → `identity` → `store` → `install` (completes an interrupted installation) → openraft → `server`.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods))]
+
 pub mod backup;
 mod clock;
 mod codec;
@@ -22,11 +24,13 @@ mod membership;
 mod node;
 mod observer;
 mod options;
+mod progress;
 mod propose;
 mod replica;
 mod snapshot;
 mod status;
 mod storage;
+mod stretch;
 mod transport;
 mod types;
 
@@ -41,6 +45,7 @@ pub use membership::sideline::Sideline;
 pub use node::RaftNode;
 pub use observer::{Digest, Observer};
 pub use options::Options;
+pub use progress::{Stage, Stall};
 pub use propose::Proposed;
 pub use status::{LeaderInfo, Role, Status};
 pub use storage::archive::ArchiveRow;

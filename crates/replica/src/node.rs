@@ -14,6 +14,7 @@ use parking_lot::Mutex;
 use tokio::sync::{Notify, broadcast, watch};
 
 use brigade_kitchen::{Kitchen, Millis, NodeId, Rules};
+use brigade_net::task::Task;
 
 use super::clock::{Anchor, SleepGuard};
 use super::contact::{self, Contacts};
@@ -29,6 +30,7 @@ use crate::membership::disks::Disks;
 use crate::membership::last_resort;
 use crate::membership::peer_rules::PeerRules;
 use crate::membership::sideline::Sidelines;
+use crate::progress::{self, Progress};
 use crate::snapshot::directory::Shelf;
 use crate::snapshot::scrub;
 use crate::storage::archive::{self, ArchiveRow};
@@ -64,6 +66,7 @@ pub(super) struct Inner {
     sleep: SleepGuard,
     group: Arc<Group>,
     space: space::LastSpaceCheck,
+    progress: Progress,
     fatal: Fatal,
 }
 
@@ -101,7 +104,7 @@ impl RaftNode {
         let raft = Raft::new(options.node_id, config, for_raft, log, state_machine).await.map_err(|e| failed(&e))?;
         raft.runtime_config().elect(sidelines.own_status().is_none());
         let status = Arc::new(watch::Sender::new(Status::default()));
-        tokio::spawn(status::follow(raft.metrics(), status.clone(), fatal.clone()));
+        Task::essential("raft-status", status::follow(raft.metrics(), status.clone(), fatal.clone())).spawn();
         let (store, writer) = (Mutex::new(Some(store)), Mutex::new(Some(writer)));
         let sleep = SleepGuard::default();
         let inner = Inner {
@@ -120,6 +123,7 @@ impl RaftNode {
             sleep,
             group: Arc::default(),
             space: space::LastSpaceCheck::default(),
+            progress: Progress::default(),
             fatal,
         };
         let inner = Arc::new(inner);
@@ -128,6 +132,7 @@ impl RaftNode {
         crash::watch(&inner);
         scrub::watch(&inner);
         contact::watch(&inner);
+        progress::watch::start(&inner);
         Ok(Self(inner))
     }
 
@@ -311,6 +316,10 @@ impl RaftNode {
 
     pub(super) fn group(&self) -> &Arc<Group> {
         &self.0.group
+    }
+
+    pub(crate) fn progress(&self) -> &Progress {
+        &self.0.progress
     }
 
     pub(super) fn last_space_check(&self) -> &space::LastSpaceCheck {

@@ -102,6 +102,7 @@ impl RaftNode {
         epoch: Option<Epoch>,
         asked: Option<AuditContext>,
     ) -> Result<Proposed, ProposeError> {
+        brigade_net::task::expect_wait(self.options().propose_limit);
         let limit = Instant::now() + self.options().propose_limit;
         let (needs, rules) = (command.since(), self.with_kitchen(Kitchen::rules));
         if needs > rules && self.is_leading() {
@@ -128,6 +129,10 @@ impl RaftNode {
                 return Err(refused);
             }
             sleep(pause).await;
+            // The process may have been frozen. A decision from before that must not get a later time.
+            if Instant::now() > limit {
+                return Err(refused);
+            }
             tries += 1;
             if tries > FAST_RETRIES {
                 pause *= 2;

@@ -16,6 +16,7 @@ openraft::declare_raft_types!(
         R = ApplyResult,
         NodeId = NodeId,
         Node = Peer,
+        AsyncRuntime = crate::stretch::Runtime,
 );
 
 pub(crate) type LogId = openraft::alias::LogIdOf<Types>;

@@ -11,6 +11,7 @@ mod moves;
 mod mutes;
 mod outages;
 mod removal;
+mod round_trips;
 mod wall_clock;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,14 +24,18 @@ use serde::{Deserialize, Serialize};
 
 use brigade_kitchen::NodeId;
 use brigade_net::clock::{boottime_ms, wall_ms};
+use brigade_net::task::{self, Task};
 
 use super::node::{Inner, RaftNode};
+use super::progress::Stall;
+use super::stretch;
 use super::types::{LogId, Peer, StoredMembership};
 
 pub use agreed_time::PeerClocks;
 use book::AddressBook;
 use outages::Outages;
 pub use removal::{REMOVED, is_removed};
+use round_trips::RoundTrips;
 use wall_clock::WallClock;
 
 /// Delay between rounds of greetings.
@@ -53,6 +58,8 @@ pub(crate) struct Greeting {
     roll: Option<removal::Roll>,
     /// True if the sender is slow as the leader, and has found no successor.
     is_slow: bool,
+    /// The sender's findings about work that stands still.
+    stalls: Vec<Stall>,
 }
 
 /// The result of a replica's latest round of greetings.
@@ -74,6 +81,7 @@ pub(crate) struct Contacts {
     /// Log index of the latest membership that included this replica.
     member_at: Mutex<Option<u64>>,
     slowness: Mutex<audition::Slowness>,
+    round_trips: Mutex<RoundTrips>,
     /// When each member failed to take over, if it has not called since.
     mutes: Mutex<BTreeMap<NodeId, tokio::time::Instant>>,
 }
@@ -89,7 +97,8 @@ pub(super) fn watch(inner: &Arc<Inner>) {
     let node = RaftNode::of(inner.clone());
     *node.contacts().clock.lock() = WallClock::start(node.kitchen().wall(), wall_ms(), boottime_ms());
     node.check_marker();
-    tokio::spawn(follow(Arc::downgrade(inner)));
+    let inner = Arc::downgrade(inner);
+    Task::restartable("greetings", move || follow(inner.clone())).spawn();
 }
 
 /// Runs rounds of greetings until the replica stops.
@@ -101,7 +110,7 @@ async fn follow(inner: Weak<Inner>) {
     while let Some(node) = find_node() {
         node.run_round().await;
         drop(node);
-        tokio::time::sleep(ROUND_PAUSE).await;
+        task::pause(ROUND_PAUSE).await;
     }
 }
 
@@ -137,8 +146,19 @@ impl RaftNode {
 
     /// Returns true if another member has not responded to this replica for a few seconds.
     pub fn is_member_missing(&self) -> bool {
+        !self.list_missing_members().is_empty()
+    }
+
+    /// Returns the members that have not responded to this replica for a few seconds.
+    pub fn list_missing_members(&self) -> Vec<NodeId> {
         let unreachable = self.contacts().outages.lock().list_unreachable(MISSING_MS, boottime_ms());
-        unreachable.into_iter().any(|node| self.is_member(node))
+        unreachable.into_iter().filter(|node| self.is_member(*node)).collect()
+    }
+
+    /// Returns the time that a majority needs to answer this replica, if that is so long that Raft's timers are stretched.
+    pub fn find_delay(&self) -> Option<Duration> {
+        let is_stretched = self.measure_election_timeout() > Duration::from_millis(self.options().election_max_ms);
+        Some(self.contacts().round_trips.lock().to_majority).filter(|_| is_stretched)
     }
 
     pub(crate) fn answer_greeting(&self, from: NodeId, greeting: Greeting) -> Greeting {
@@ -171,6 +191,7 @@ impl RaftNode {
     fn write_greeting(&self) -> Greeting {
         let (configured, used_ids) = (self.find_configured(self.node_id()), self.disks().list_used_ids());
         let is_slow = self.contacts().slowness.lock().is_announced(self.node_id());
+        let stalls = self.list_findings();
         let (roll, book) = (self.read_roll(), self.contacts().book.lock());
         Greeting {
             configured,
@@ -180,6 +201,7 @@ impl RaftNode {
             wall_ms: wall_ms(),
             roll,
             is_slow,
+            stalls,
         }
     }
 
@@ -189,6 +211,7 @@ impl RaftNode {
         let others = members.nodes().filter(|(id, _)| **id != self.node_id());
         let found = join_all(others.map(|(id, recorded)| self.find_member(*id, recorded))).await;
         let round = Round { membership: *members.log_id(), reached: found.into_iter().flatten().collect() };
+        self.adapt_timers(&members, &round);
         self.contacts().book.lock().end_round(round, |id| members.get_node(id).is_some());
         self.contacts().peer_clocks.lock().retain(|id| members.get_node(id).is_some());
         self.contacts().clock.lock().check(wall_ms(), boottime_ms());
@@ -197,16 +220,28 @@ impl RaftNode {
         }
     }
 
+    fn adapt_timers(&self, members: &StoredMembership, round: &Round) {
+        let mut trips = self.contacts().round_trips.lock();
+        trips.conclude(members.voter_ids().filter(|id| round.reached.contains_key(id)), members.voter_ids().count());
+        stretch::adapt_to(trips.to_majority, self.options());
+    }
+
     /// Tries all known addresses of a member, and returns the first one at which it responds.
     async fn find_member(&self, node: NodeId, recorded: &Peer) -> Option<(NodeId, Peer)> {
         let candidates = self.contacts().book.lock().list_candidates(node, recorded, self.find_configured(node));
         let mut failures = Vec::new();
         for candidate in candidates {
+            let began = tokio::time::Instant::now();
             match self.greet(node, &candidate).await {
-                Ok(response) => return Some((node, self.accept_response(node, candidate, response))),
+                Ok(response) => {
+                    self.contacts().round_trips.lock().record(node, began.elapsed());
+                    return Some((node, self.accept_response(node, candidate, response)));
+                }
                 Err(why) => failures.push(why),
             }
         }
+        // A node that had stalled stays down until it says otherwise. Its view of the others no longer counts.
+        self.progress().forget_hearsay(node);
         if let Some(line) = self.contacts().outages.lock().record_failure(node, boottime_ms()) {
             tracing::warn!("{line} ({})", failures.join("; "));
         }
@@ -222,6 +257,7 @@ impl RaftNode {
             self.contacts().peer_clocks.lock().record(node, response.wall_ms, boottime_ms());
             self.disks().add_used_ids(&response.used_ids);
             self.contacts().slowness.lock().record(node, response.is_slow);
+            self.progress().record_findings(node, response.stalls.clone());
             response.roll.iter().for_each(|roll| self.check_roll(roll));
         }
         self.contacts().book.lock().set_route(node, at, response.unwrap_or_default())

@@ -248,7 +248,7 @@ impl RaftNode {
         loop {
             let metrics = self.metrics();
             let now = metrics.membership_config.membership().get_joint_config().iter();
-            let heard = quorum::responding_members(&metrics, began.elapsed());
+            let heard = self.list_working_members(began.elapsed());
             match now.chain([voters_after]).find_map(|voters| quorum::missing(voters, &heard)) {
                 None => return Ok(()),
                 Some(missing) if Instant::now() > given_up => {

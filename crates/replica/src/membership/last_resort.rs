@@ -15,6 +15,7 @@ use openraft::Instant as _;
 use tokio::sync::watch;
 
 use brigade_kitchen::NodeId;
+use brigade_net::task::Task;
 
 use super::quorum;
 use super::sideline::Sideline;
@@ -26,8 +27,12 @@ const ELECTIONS_MISSED: u32 = 3;
 /// How often a sidelined node checks whether there is a leader.
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
+/// Time that Raft has for an answer. It gives none while a vote waits for the disk, and the headline must still be available then.
+const RAFT_LIMIT: Duration = Duration::from_millis(200);
+
 pub(crate) fn watch(inner: &Arc<Inner>) {
-    tokio::spawn(follow(Arc::downgrade(inner)));
+    let inner = Arc::downgrade(inner);
+    Task::restartable("last-resort", move || follow(inner.clone())).spawn();
 }
 
 /// Campaigns while this node is sidelined and there is no leader. Runs until the replica stops.
@@ -39,7 +44,7 @@ async fn follow(inner: Weak<Inner>) {
         own.mark_unchanged();
         // Allow openraft to start elections only if this node may take charge.
         node.raft().runtime_config().elect(node.sideline().is_none());
-        let patience = Duration::from_millis(node.options().election_max_ms) * ELECTIONS_MISSED;
+        let patience = node.measure_election_timeout() * ELECTIONS_MISSED;
         if node.sideline().is_some() && !node.is_stopped() {
             let silence = node.silence().await.unwrap_or_else(|| started.elapsed()).min(campaigned.elapsed());
             if !node.is_leading() && silence > patience {
@@ -82,11 +87,11 @@ impl RaftNode {
         self.sidelines().of(node)
     }
 
-    /// Returns the other voters that are responding and are allowed to take charge. Call this only on the leader,
+    /// Returns the other voters that are working and are allowed to take charge. Call this only on the leader,
     /// because only the leader knows which voters are responding.
     pub fn eligible_successors(&self) -> BTreeSet<NodeId> {
         let metrics = self.metrics();
-        let heard = quorum::responding_members(&metrics, quorum::response_limit(self.options()));
+        let heard = self.list_working_members(quorum::response_limit(self.options()));
         let voters = metrics.membership_config.voter_ids().filter(|id| *id != self.node_id() && heard.contains(id));
         voters.filter(|id| self.sideline_of(*id).is_none()).collect()
     }
@@ -124,7 +129,7 @@ impl RaftNode {
     /// `Status::leader` can't be used to detect a dead leader: without a majority, that field keeps naming the old leader long after it has
     /// died.
     pub async fn silence(&self) -> Option<Duration> {
-        let heard = self.raft().with_raft_state(|state| state.vote_last_modified()).await;
-        heard.ok().flatten().map(|at| at.elapsed())
+        let heard = tokio::time::timeout(RAFT_LIMIT, self.raft().with_raft_state(|state| state.vote_last_modified()));
+        heard.await.map_or_else(|_| self.recall_vote_time(), |heard| heard.ok().flatten()).map(|at| at.elapsed())
     }
 }

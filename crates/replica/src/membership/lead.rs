@@ -2,8 +2,6 @@
 //!
 //! Elections are handled by openraft. This module has no background tasks.
 
-use std::time::Duration;
-
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{InitializeError, RaftError};
 use tokio::time::{Instant, timeout_at};
@@ -56,7 +54,9 @@ impl RaftNode {
 
     /// Waits until another node is the leader, and returns its ID. Returns None if this takes longer than `3 * election_max_ms`.
     async fn wait_for_other_leader(&self) -> Result<Option<NodeId>, TransferError> {
-        let limit = Instant::now() + Duration::from_millis(3 * self.options().election_max_ms);
+        let patience = 3 * self.measure_election_timeout();
+        brigade_net::task::expect_wait(patience);
+        let limit = Instant::now() + patience;
         let mut metrics = self.raft().metrics();
         loop {
             let leader = metrics.borrow_watched().current_leader;
@@ -84,7 +84,8 @@ impl RaftNode {
             return Err(TransferError::Nobody);
         }
         let matched = |id: &NodeId| metrics.replication.as_ref().and_then(|all| all.get(id).copied().flatten());
-        others.sort_by_key(|id| (to != Some(*id), std::cmp::Reverse(matched(id)), *id));
+        let stalled = self.list_stalled_members();
+        others.sort_by_key(|id| (to != Some(*id), stalled.contains(id), std::cmp::Reverse(matched(id)), *id));
         Ok(others)
     }
 }

@@ -12,6 +12,7 @@ use brigade_kitchen::NodeId;
 
 use crate::node::RaftNode;
 use crate::options::Options;
+use crate::stretch::stretch;
 use crate::types::RaftMetrics;
 
 impl RaftNode {
@@ -19,13 +20,20 @@ impl RaftNode {
     /// leader, because only the leader knows which voters are responding.
     pub fn tolerates(&self) -> Option<u64> {
         let metrics = self.metrics();
-        let heard = self.is_leading().then(|| responding_members(&metrics, response_limit(self.options())))?;
+        let heard = self.is_leading().then(|| self.list_working_members(response_limit(self.options())))?;
         let configs = metrics.membership_config.membership().get_joint_config();
         let spare_votes =
             configs.iter().map(|voters| tolerates(voters.len(), voters.intersection(&heard).count())).min()?;
         // A majority alone is not enough to keep the kitchen running: at least one of the remaining nodes must be allowed to take charge.
-        let eligible = self.eligible_successors().len() + usize::from(self.sideline().is_none());
+        let eligible =
+            self.eligible_successors().len() + usize::from(self.sideline().is_none() && heard.contains(&metrics.id));
         Some(spare_votes.min(eligible.saturating_sub(1)) as u64)
+    }
+
+    /// Returns the members that have responded within the last `limit`, except those whose work stands still.
+    pub(crate) fn list_working_members(&self, limit: Duration) -> BTreeSet<NodeId> {
+        let stalled = self.list_stalled_members().into_iter().collect();
+        &self.with_metrics(|metrics| responding_members(metrics, limit)) - &stalled
     }
 }
 
@@ -35,7 +43,7 @@ const RESPONSE_LIMIT: Duration = Duration::from_secs(1);
 
 /// Returns `RESPONSE_LIMIT`, or twice the maximum election timeout if that is longer.
 pub(crate) fn response_limit(options: &Options) -> Duration {
-    RESPONSE_LIMIT.max(Duration::from_millis(2 * options.election_max_ms))
+    RESPONSE_LIMIT.max(stretch(Duration::from_millis(2 * options.election_max_ms)))
 }
 
 /// Returns the members that have responded within the last `limit`, including the leader itself.

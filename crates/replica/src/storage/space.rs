@@ -9,6 +9,8 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
+use brigade_net::task::{self, Task};
+
 use crate::node::{Inner, RaftNode};
 
 /// How often the background task checks the free space. The task logs a message when space runs low, and when there is enough again.
@@ -76,10 +78,11 @@ pub(crate) async fn follow(inner: Weak<Inner>) {
             (false, false) | (true, true) => {}
         }
         was_low = space.is_low();
-        tokio::time::sleep(CHECK_INTERVAL).await;
+        task::pause(CHECK_INTERVAL).await;
     }
 }
 
 pub(crate) fn watch(inner: &Arc<Inner>) {
-    tokio::spawn(follow(Arc::downgrade(inner)));
+    let inner = Arc::downgrade(inner);
+    Task::restartable("disk-space", move || follow(inner.clone())).spawn();
 }

@@ -9,6 +9,7 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 
 use futures::{Stream, StreamExt};
 use openraft::storage::{ApplyResponder, EntryResponder, RaftStateMachine};
@@ -95,6 +96,7 @@ impl StateMachine {
         }
         events::put(&self.store, &mut batch.rows, &result.observed);
         batch.applied = entry.log_id;
+        self.store.counters.entries_applied.fetch_add(1, Relaxed);
         batch.results.push((responder, result));
         Ok(())
     }
@@ -170,6 +172,8 @@ impl StateMachine {
             if current.bytes() >= BATCH_BYTES_MAX {
                 batch.take().map_or(Ok(()), |full| self.commit(full))?;
             }
+            // A long backlog must not look like a task that blocks its thread.
+            tokio::task::coop::consume_budget().await;
         }
         batch.map_or(Ok(()), |rest| self.commit(rest))
     }

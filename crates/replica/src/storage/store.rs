@@ -16,6 +16,7 @@ use serde::de::DeserializeOwned;
 
 use crate::codec;
 use crate::fatal::Fatal;
+use crate::progress::Counters;
 
 /// The replica's own records, such as its vote.
 pub(crate) const META: &str = "meta";
@@ -52,6 +53,7 @@ pub(crate) type RawRow = (Box<[u8]>, Box<[u8]>);
 pub(crate) struct Store {
     pub db: DB,
     pub fatal: Fatal,
+    pub counters: Counters,
 }
 
 impl Store {
@@ -61,21 +63,21 @@ impl Store {
         options.create_if_missing(create);
         options.create_missing_column_families(create);
         let db = DB::open_cf_descriptors(&options, path, families()).map_err(io::Error::other)?;
-        Ok(Self { db, fatal })
+        Ok(Self { db, fatal, counters: Counters::default() })
     }
 
     /// Opens the database read-only. Nothing on disk changes.
     pub fn peek(path: &Path) -> io::Result<Self> {
         let options = database_options();
         let db = DB::open_cf_descriptors_read_only(&options, path, families(), false).map_err(io::Error::other)?;
-        Ok(Self { db, fatal: Fatal::default() })
+        Ok(Self { db, fatal: Fatal::default(), counters: Counters::default() })
     }
 
     /// Opens the database read-only, replaying the write-ahead log up to the first corrupt record. Nothing on disk changes.
     pub fn peek_before_damage(path: &Path) -> io::Result<Self> {
         let options = before_damage_options();
         let db = DB::open_cf_descriptors_read_only(&options, path, families(), false).map_err(io::Error::other)?;
-        Ok(Self { db, fatal: Fatal::default() })
+        Ok(Self { db, fatal: Fatal::default(), counters: Counters::default() })
     }
 
     /// Opens the database and truncates the write-ahead log at the first corrupt record. Call `peek_before_damage` first to check which
@@ -83,7 +85,7 @@ impl Store {
     pub fn open_before_damage(path: &Path, fatal: Fatal) -> io::Result<Self> {
         let options = before_damage_options();
         let db = DB::open_cf_descriptors(&options, path, families()).map_err(io::Error::other)?;
-        Ok(Self { db, fatal })
+        Ok(Self { db, fatal, counters: Counters::default() })
     }
 
     pub fn cf(&self, name: &str) -> &ColumnFamily {
@@ -117,6 +119,7 @@ impl Store {
 
     /// Writes a batch to memory and to the operating system's cache. The batch survives a process crash, but not a power failure.
     pub fn write(&self, batch: WriteBatch) -> io::Result<()> {
+        brigade_net::task::strike("write");
         self.failing("write", self.db.write(batch))
     }
 

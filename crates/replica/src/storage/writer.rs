@@ -8,6 +8,7 @@
 
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread::JoinHandle;
 
@@ -34,6 +35,7 @@ pub(crate) enum Job {
 pub(crate) struct Writer {
     // The channel is unbounded on purpose: openraft limits the number of jobs in flight, and an append must never block openraft's core.
     jobs: Sender<Job>,
+    store: Arc<Store>,
 }
 
 impl Writer {
@@ -41,6 +43,7 @@ impl Writer {
     pub fn start(store: Arc<Store>, identity: IdentityFile) -> (Self, JoinHandle<()>) {
         let (jobs, waiting) = channel();
         let (keeper, keeping) = Keeper::start(identity, store.fatal.clone());
+        let writer = Self { jobs, store: store.clone() };
         let work = move || {
             Worker { store, keeper }.run(&waiting);
             // A panic has already been reported as fatal.
@@ -48,11 +51,12 @@ impl Writer {
         };
         let thread = std::thread::Builder::new().name("raft-sync".to_owned());
         let thread = thread.spawn(work).expect("the system can start a thread");
-        (Self { jobs }, thread)
+        (writer, thread)
     }
 
     /// Queues a job for the next sync. If the thread has exited, the job's callback is dropped, which openraft treats as an error.
     pub fn submit(&self, job: Job) {
+        self.store.counters.syncs_asked.fetch_add(1, Relaxed);
         // Sending fails only if the thread has panicked, which is already fatal.
         let _ = self.jobs.send(job);
     }
@@ -85,6 +89,7 @@ impl Worker {
             None => self.store.sync(),
             Some(reason) => Err(io::Error::other(reason.to_string())),
         };
+        self.store.counters.syncs_done.fetch_add(group.len() as u64, Relaxed);
         for job in group {
             match &synced {
                 Ok(()) => self.confirm(job),

@@ -22,6 +22,7 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, timeout};
 
 use brigade_kitchen::NodeId;
+use brigade_net::task::Task;
 
 use super::network::PeerExit;
 use crate::node::{Inner, RaftNode};
@@ -46,7 +47,8 @@ const TRY_PAUSE: Duration = Duration::from_millis(10);
 const TRIES: u32 = 20;
 
 pub(crate) fn watch(inner: &Arc<Inner>) {
-    tokio::spawn(follow(Arc::downgrade(inner)));
+    let inner = Arc::downgrade(inner);
+    Task::restartable("crash-watch", move || follow(inner.clone())).spawn();
 }
 
 /// Watches the current leader's process, and tries to replace the leader if the process dies. Runs until the replica stops.

@@ -318,11 +318,7 @@ impl PeerClient {
         }
         let response = self.send(request, codec::encode(body).into(), limit).await;
         response.map_err(|why| match why {
-            PeerRequestError::Late(timeout) => {
-                // The timeout has closed the request's connection.
-                self.client.prepare_connection(format!("{}://{}/", self.scheme, self.find_address()));
-                self.late(action, timeout).into()
-            }
+            PeerRequestError::Late(timeout) => self.late(action, timeout).into(),
             PeerRequestError::Refused(_) | PeerRequestError::Status(_) | PeerRequestError::Failed(_) => {
                 Unreachable::new(&why).into()
             }
@@ -342,7 +338,12 @@ impl PeerClient {
         body: Body,
         limit: Duration,
     ) -> Result<A, PeerRequestError> {
-        tokio::time::timeout(limit, self.exchange(request, body)).await.unwrap_or(Err(PeerRequestError::Late(limit)))
+        brigade_net::task::expect_wait(limit);
+        tokio::time::timeout(limit, self.exchange(request, body)).await.unwrap_or_else(|_| {
+            // The timeout has closed the request's connection.
+            self.client.prepare_connection(format!("{}://{}/", self.scheme, self.find_address()));
+            Err(PeerRequestError::Late(limit))
+        })
     }
 
     /// Sends a request and decodes the response. Rejects the response if the peer's disk ID has changed.

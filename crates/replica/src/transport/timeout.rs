@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use crate::options::Options;
+use crate::stretch::stretch;
 
 /// The longest wait for a peer's disk: a sync that is in progress, and then its own, each of the longest supported time.
 const ENTRIES_MAX: Duration = Duration::from_secs(2);
@@ -39,7 +40,7 @@ impl AdaptiveTimeout {
     /// Records how long a request took, whether it was answered or timed out. The timeout shrinks slowly, because requests that need no
     /// sync alternate with those that do.
     pub fn note_duration(&mut self, took: Duration) {
-        self.current = (self.current * 31 / 32).max(2 * took).clamp(self.min, self.max);
+        self.current = (self.current * 31 / 32).max(2 * took).clamp(self.min, stretch(self.max));
     }
 }
 

@@ -7,6 +7,8 @@
 use openraft::errors::Fatal;
 use openraft::raft::{TransferLeaderError, TransferLeaderRequest, TransferLeaderResponse};
 
+use brigade_net::task::spawn_brief;
+
 use crate::node::RaftNode;
 use crate::types::{Types, Vote};
 
@@ -36,7 +38,7 @@ impl RaftNode {
             // The leader's choice goes first. It wins unless another follower has a longer log.
             let turn = self.turn_after(leader).map(|turn| if is_behind { 0 } else { turn + 1 });
             let node = self.clone();
-            tokio::spawn(async move { node.campaign_in_turn(leader, vote, turn).await });
+            spawn_brief(async move { node.campaign_in_turn(leader, vote, turn).await });
         }
         Ok(response)
     }
@@ -46,7 +48,7 @@ impl RaftNode {
         for (follower, peer) in self.peers().into_iter().filter(|(id, _)| ![leader, self.node_id()].contains(id)) {
             let (network, request) = (self.network().clone(), TransferLeaderRequest::new(vote, leader, None));
             // A follower that misses the announcement still has its election timeout.
-            tokio::spawn(async move { network.send_transfer(follower, &peer, request).await.ok() });
+            spawn_brief(async move { network.send_transfer(follower, &peer, request).await.ok() });
         }
     }
 }

@@ -1,0 +1,194 @@
+//! The one measure of a node's health: how long the oldest work has waited at each stage. Heartbeats are small and need no disk, so they
+//! prove nothing about the work.
+//!
+//! A node whose work stands still counts as down, whatever the cause. It does not campaign, and as the leader it gives way (`watch`).
+//! Greetings carry each node's findings to the others. The leader also judges its followers, because they may be unable to tell.
+
+pub(crate) mod watch;
+
+use std::collections::BTreeMap;
+use std::sync::atomic::AtomicU64;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
+
+use brigade_kitchen::NodeId;
+use brigade_net::task;
+
+use crate::node::RaftNode;
+
+/// How long work may wait at one stage with the default timers. It is longer than the timeout for entries, which covers two slow syncs.
+const WAIT_MAX: Duration = Duration::from_millis(2_500);
+const DEFAULT_ELECTION_MAX: Duration = Duration::from_millis(300);
+
+/// Time for which a node reports that it has given way.
+const NEWS: Duration = Duration::from_secs(60);
+
+/// What the waiting work has yet to become.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Stage {
+    /// Raft has taken it from its queue.
+    Proposed,
+    /// It is synced to the node's disk.
+    Stored,
+    /// A majority has stored it.
+    Committed,
+    /// It has changed the node's kitchen.
+    Applied,
+    /// The instructions that follow from it are published.
+    Sent,
+    /// The devices have confirmed leases and instructions. The brokers may be at fault, so waiting here marks no node as down.
+    Confirmed,
+}
+
+impl Stage {
+    /// Returns the name used in messages and metrics.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Proposed => "proposed",
+            Self::Stored => "stored",
+            Self::Committed => "committed",
+            Self::Applied => "applied",
+            Self::Sent => "sent",
+            Self::Confirmed => "confirmed",
+        }
+    }
+}
+
+/// A node whose work stands still, or did so within the last minute.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Stall {
+    pub node: NodeId,
+    /// True if the node works again.
+    pub is_over: bool,
+    /// The name of the stage or of the task.
+    pub place: String,
+}
+
+/// The waiting work of one replica, and the findings of the others. It is kept only in memory.
+#[derive(Default)]
+pub(crate) struct Progress(Mutex<State>);
+
+#[derive(Default)]
+struct State {
+    /// The oldest work at the stages that other tasks report.
+    reported: BTreeMap<Stage, u64>,
+    /// This node's own work. On the leader, also the entries that each follower has yet to store.
+    waits: BTreeMap<(NodeId, Stage), Wait>,
+    heard: BTreeMap<NodeId, Vec<Stall>>,
+    gave_way: Option<(Instant, String)>,
+    /// When Raft had last heard a leader or granted a vote, as of its latest answer.
+    voted_at: Option<crate::stretch::Instant>,
+}
+
+#[derive(Clone, Copy)]
+struct Wait {
+    /// A number that changes whenever the work advances.
+    oldest: u64,
+    /// Counted only while this process runs.
+    length: Duration,
+}
+
+/// The storage's counts of its work.
+#[derive(Debug, Default)]
+pub(crate) struct Counters {
+    pub syncs_asked: AtomicU64,
+    pub syncs_done: AtomicU64,
+    pub entries_applied: AtomicU64,
+}
+
+impl Progress {
+    /// Adds `passed` to the wait of all work that is still the oldest at its stage.
+    fn age(&self, waiting: impl IntoIterator<Item = ((NodeId, Stage), u64)>, passed: Duration) {
+        let mut state = self.0.lock();
+        let age = |(key, oldest)| {
+            let before = state.waits.get(&key).filter(|wait| wait.oldest == oldest);
+            (key, Wait { oldest, length: before.map_or(Duration::ZERO, |wait| wait.length + passed) })
+        };
+        state.waits = waiting.into_iter().map(age).collect();
+    }
+
+    /// Replaces another replica's findings.
+    pub fn record_findings(&self, from: NodeId, stalls: Vec<Stall>) {
+        self.0.lock().heard.insert(from, stalls);
+    }
+
+    /// Keeps only what a replica has said about its own standstill.
+    pub fn forget_hearsay(&self, from: NodeId) {
+        self.0.lock().heard.entry(from).or_default().retain(|stall| stall.node == from && !stall.is_over);
+    }
+}
+
+impl RaftNode {
+    /// Reports the oldest work that waits at a stage outside the replica. `oldest` is any number that changes when the work advances.
+    pub fn note_waiting(&self, stage: Stage, oldest: Option<u64>) {
+        let reported = &mut self.progress().0.lock().reported;
+        match oldest {
+            Some(oldest) => reported.insert(stage, oldest),
+            None => reported.remove(&stage),
+        };
+    }
+
+    /// Returns how long this node's oldest work has waited at a stage.
+    pub fn measure_wait(&self, stage: Stage) -> Duration {
+        self.progress().0.lock().waits.get(&(self.node_id(), stage)).map_or(Duration::ZERO, |wait| wait.length)
+    }
+
+    /// Returns one finding for each member that has any. A node's own finding goes before the leader's view of it.
+    pub fn list_stalls(&self) -> Vec<Stall> {
+        let mut all: Vec<(NodeId, Stall)> = self.list_findings().into_iter().map(|it| (self.node_id(), it)).collect();
+        let heard = self.progress().0.lock().heard.clone();
+        all.extend(heard.into_iter().flat_map(|(from, stalls)| stalls.into_iter().map(move |stall| (from, stall))));
+        all.retain(|(from, stall)| self.is_member(*from) && self.is_member(stall.node));
+        all.sort_by_key(|(from, stall)| (stall.node, stall.is_over, *from != stall.node));
+        all.dedup_by_key(|(_, stall)| stall.node);
+        all.into_iter().map(|(_, stall)| stall).collect()
+    }
+
+    /// Returns the members that count as down, because their work stands still.
+    pub(crate) fn list_stalled_members(&self) -> Vec<NodeId> {
+        self.list_stalls().into_iter().filter(|stall| !stall.is_over).map(|stall| stall.node).collect()
+    }
+
+    /// Returns this replica's own findings, the earliest stage first.
+    pub(crate) fn list_findings(&self) -> Vec<Stall> {
+        let own = self.node_id();
+        let limit = WAIT_MAX + 2 * self.measure_election_timeout().saturating_sub(DEFAULT_ELECTION_MAX);
+        let state = self.progress().0.lock();
+        let stalled =
+            state.waits.iter().filter(|((_, stage), wait)| *stage != Stage::Confirmed && wait.length >= limit);
+        let mut stalled: Vec<_> = stalled.map(|((node, stage), _)| (*node, *stage)).collect();
+        // Raft takes nothing from its queue while it waits for a vote to be stored.
+        stalled.sort_by_key(|(_, stage)| (*stage != Stage::Stored, *stage));
+        let stages = stalled.into_iter().map(|(node, stage)| (node, false, stage.as_str()));
+        let gave_way = state.gave_way.iter().filter(|(at, _)| at.elapsed() < NEWS).map(|(_, place)| place.as_str());
+        let ended = gave_way.chain(task::find_restarted()).map(|place| (own, true, place));
+        let all = stages.chain(task::find_stalled().map(|task| (own, false, task))).chain(ended);
+        all.map(|(node, is_over, place)| Stall { node, is_over, place: place.to_owned() }).collect()
+    }
+
+    /// Returns the time of the latest vote or message from a leader that is known without asking Raft.
+    pub(crate) fn recall_vote_time(&self) -> Option<crate::stretch::Instant> {
+        self.progress().0.lock().voted_at
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn wait_grows_only_while_same_work_is_oldest() {
+        let progress = Progress::default();
+        let key = (1, Stage::Stored);
+        let lengths = [Some(7), Some(7), Some(7), Some(8), Some(8), None, Some(8)].map(|oldest| {
+            progress.age(oldest.map(|oldest| (key, oldest)), Duration::from_secs(1));
+            progress.0.lock().waits.get(&key).map(|wait| wait.length.as_secs())
+        });
+        assert_eq!(lengths, [Some(0), Some(1), Some(2), Some(0), Some(1), None, Some(0)]);
+    }
+}
