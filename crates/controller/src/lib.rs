@@ -3,6 +3,8 @@
 //!
 //! Each of these modules may use only those before it: `config`, `headline`, `leader`, `enrolment`, `upkeep`, `http`, `node`.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods))]
+
 mod address;
 mod audit_log;
 pub mod config;

@@ -33,6 +33,7 @@ use crate::leader::{self, HeartbeatRecorder};
 use crate::upkeep::Upkeep;
 use brigade_mqtt::broker::{Broker, Options as BrokerOptions};
 use brigade_net::files;
+use brigade_net::task::{self, Task};
 use brigade_net::tls::{self, Acceptor, Dialer};
 use brigade_replica::{self as raft, RaftNode};
 use brigade_web::telemetry;
@@ -77,16 +78,16 @@ async fn serve(config: Arc<Config>, stop: &CancellationToken) -> Result<()> {
     let recorder = Arc::new(HeartbeatRecorder::default());
     let status = Arc::new(watch::Sender::new(leader::Status { node: config.node, ..leader::Status::default() }));
     if let Some(chronicle) = chronicle {
-        supervisor.spawn_observer(chronicle.follow(status.subscribe()));
+        supervisor.spawn_observer("history", (chronicle, status.subscribe()), |(it, status)| it.follow(status));
     }
     let upkeep =
         Upkeep::new(node.clone(), config.clone(), webhook_sender.clone(), peers_dialer.clone(), status.clone());
     let routes = route_peers(node.clone(), recorder.clone(), status.subscribe()).merge(upkeep.route());
     let routes = routes.merge(enrolled::route_peers(&node, &config, status.subscribe(), stop));
-    supervisor.spawn(|stop| serve_peers(peers, node.clone(), routes, peers_acceptor, stop));
+    supervisor.spawn_server("peer-server", |stop| serve_peers(peers, node.clone(), routes, peers_acceptor, stop));
     if let Some(tls) = tls {
-        supervisor.spawn(|stop| tls.revocations.follow(stop));
-        supervisor.spawn(|stop| tls::follow(vec![tls.public, tls.peer], stop));
+        supervisor.spawn("revocations", tls.revocations, |revocations, stop| revocations.follow(stop));
+        supervisor.spawn("certificates", vec![tls.public, tls.peer], tls::follow);
     }
     if enrolled::may_create_cluster(&config) {
         node.bootstrap().await?;
@@ -106,24 +107,30 @@ async fn serve(config: Arc<Config>, stop: &CancellationToken) -> Result<()> {
         more_metrics: Some(Arc::new(telemetry::record())),
         stop,
     };
-    supervisor.spawn(|stop| serve_api(api, sources(stop), status.clone(), (config.clone(), upkeep.clone()), acceptor));
-    supervisor.spawn_observer(leader::control::follow(
-        node.clone(),
-        peers_dialer.clone(),
-        recorder.clone(),
-        status.clone(),
-    ));
-    let backend = config.backend.clone();
-    supervisor.spawn_observer(contact::follow(node.clone(), peers_dialer.clone(), status.clone(), backend));
+    let whole = (config.clone(), upkeep.clone());
+    supervisor.spawn_server("api-server", |stop| serve_api(api, sources(stop), status.clone(), whole, acceptor));
+    let common = (node.clone(), peers_dialer.clone(), status.clone());
+    supervisor.spawn_observer("control", (common.clone(), recorder.clone()), |((node, dialer, status), recorder)| {
+        leader::control::follow(node, dialer, recorder, status)
+    });
+    supervisor.spawn_observer(
+        "backend-contact",
+        (common, config.backend.clone()),
+        |((node, dialer, status), backend)| contact::follow(node, dialer, status, backend),
+    );
     if config.enrolment.is_none() {
-        supervisor.spawn(|stop| http::access::ensure_admin_token(node.clone(), access, stop));
+        supervisor.spawn("admin-token", (node.clone(), access), |(node, access), stop| {
+            http::access::ensure_admin_token(node, access, stop)
+        });
     }
-    supervisor.spawn(|stop| webhooks::run(node.clone(), webhook_sender, stop));
+    supervisor
+        .spawn("webhooks", (node.clone(), webhook_sender), |(node, sender), stop| webhooks::run(node, sender, stop));
     spawn_optional_services(&mut supervisor, &config, &node);
-    supervisor.spawn_observer(upkeep.run());
+    supervisor.spawn_observer("upkeep", upkeep, Upkeep::run);
     let options =
         leader::Options { signing_key, broker_dialer: dialer, peer_dialer: peers_dialer, ..config.leader_options() };
-    let leading = tokio::spawn(leader::run(Arc::new(options), node, recorder, status, requests, stop.clone()));
+    let leading = leader::run(Arc::new(options), node, recorder, status, requests, stop.clone());
+    let leading = Task::essential("leader", task::fail_unless_stopped("leader", leading, stop.clone())).spawn();
     info!("Node {} of kitchen {} is listening on {api_address}", config.node, config.kitchen);
     supervisor.supervise(leading, stop).await.map_or(Ok(()), |why| Err(Stopped(why).into()))
 }
@@ -136,10 +143,12 @@ fn describe_cluster(config: &Config) -> http::ClusterInfo {
 /// Starts the export of traces and audit records, if they are configured.
 fn spawn_optional_services(supervisor: &mut Supervisor, config: &Config, node: &RaftNode) {
     if let Some(traces) = config.traces.clone() {
-        supervisor.spawn(|stop| traces::follow(node.clone(), config.kitchen.to_string(), traces, stop));
+        let input = (node.clone(), config.kitchen.to_string(), traces);
+        supervisor.spawn("traces", input, |(node, kitchen, traces), stop| traces::follow(node, kitchen, traces, stop));
     }
     if let Some(address) = config.access.audit_syslog.clone() {
-        supervisor.spawn(|stop| syslog::follow(node.clone(), address, stop));
+        supervisor
+            .spawn("syslog", (node.clone(), address), |(node, address), stop| syslog::follow(node, address, stop));
     }
 }
 

@@ -72,6 +72,7 @@ pub(crate) async fn refuse_copy(config: &Config) -> anyhow::Result<()> {
     )
 }
 
+#[derive(Clone)]
 pub(crate) struct Search {
     pub node: RaftNode,
     pub group: Group,

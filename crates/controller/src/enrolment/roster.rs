@@ -23,6 +23,7 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// Time for one attempt to add a node. The node goes on receiving the log between attempts.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(5);
 
+#[derive(Clone)]
 pub(crate) struct Roster {
     pub node: RaftNode,
     pub config: Arc<Config>,

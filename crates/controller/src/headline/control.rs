@@ -26,6 +26,15 @@ pub enum Control {
     Silent,
 }
 
+/// What this node has concluded from the devices' messages and from the pizzas.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Evidence {
+    pub control: Control,
+    /// Since when `control` has shown a standstill, in milliseconds (CLOCK_BOOTTIME).
+    pub standstill_since: Option<u64>,
+    pub is_cooking_stuck: bool,
+}
+
 impl Control {
     /// Returns true if devices that should be working are known to have no leases.
     pub(crate) fn is_standstill(self) -> bool {
@@ -43,14 +52,14 @@ impl ReplicaFacts {
         self.has_controller(kitchen) && (is_obeyed || super::is_closed(kitchen, wall))
     }
 
-    /// Returns true if control has been missing for longer than a failover takes, so that no promise can be kept.
+    /// Returns true if control has been missing for longer than a failover takes, or no pizza advances. No promise can then be kept.
     pub(crate) fn is_standing_still(&self, kitchen: &Kitchen, wall: u64) -> bool {
-        self.is_control_lost && !self.is_under_control(kitchen, wall)
+        self.is_cooking_stuck || (self.is_control_lost && !self.is_under_control(kitchen, wall))
     }
 
     pub(super) fn has_controller(&self, kitchen: &Kitchen) -> bool {
         let is_claimed = kitchen.in_charge().is_some() && !kitchen.meta().cluster.has_yielded;
-        is_claimed && !self.is_cut_off && !self.is_leader_sidelined
+        is_claimed && !self.is_cut_off && !self.is_leader_sidelined && !self.is_halted
     }
 
     /// Returns the cause and the cure of a standstill, if the leader is the cause. The messages name no device and no person.
@@ -65,6 +74,10 @@ impl ReplicaFacts {
             }
         };
         let end_maintenance = |node: NodeId| Message::new("headline.end_maintenance").with("node", node);
-        Some([Message::new(cause), self.node_in_maintenance.map_or_else(|| Message::new(cure), end_maintenance)])
+        // The brokers are blamed only if nothing is known against the nodes.
+        let of_nodes = self.describe_stalls().next().or_else(|| self.describe_delay());
+        let of_nodes = of_nodes.filter(|_| self.control == Control::Unanswered && !self.is_leader_sidelined);
+        let cure = self.node_in_maintenance.map(end_maintenance).or(of_nodes).unwrap_or_else(|| Message::new(cure));
+        Some([Message::new(cause), cure])
     }
 }

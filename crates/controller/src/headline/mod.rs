@@ -10,6 +10,7 @@
 mod allergies;
 pub(crate) mod contact;
 mod control;
+mod nodes;
 mod observer;
 mod ovens;
 pub mod question;
@@ -37,6 +38,7 @@ use question::{describe_question_at, join, name_order};
 pub use brigade_api::kitchen::headline::Level;
 
 pub use control::Control;
+pub(crate) use control::Evidence;
 pub use observer::{Observer, ReplicaFacts};
 
 /// Maximum total size of the headline messages that are sent to a tablet, in bytes. They are sent as part of a lease message, which is
@@ -324,12 +326,18 @@ impl Facts {
         if needs_rescue {
             return Some(danger.chain(food).collect());
         }
-        let causes: Vec<Message> = food.chain(danger).chain(self.describe_stall().filter(|_| !self.is_new)).collect();
+        let stall = self.describe_stall().filter(|_| !self.is_new);
+        let stuck = self.replica.is_cooking_stuck.then(|| Message::new("headline.no_progress"));
+        let causes: Vec<Message> = food.chain(danger).chain(stall.or(stuck)).collect();
         (!causes.is_empty() || self.is_question_overdue).then(|| causes.into_iter().chain(question()).collect())
     }
 
     /// Says that the kitchen has no controller only if that is certain. Staff who obey would otherwise stop a working kitchen.
     fn describe_lost_control(&self) -> Vec<Message> {
+        if self.replica.is_halted {
+            let cause = [Message::new("headline.halted")].into_iter();
+            return cause.chain(self.ask_for_hands()).chain(self.replica.describe_nodes()).collect();
+        }
         if self.replica.is_cut_off && self.elsewhere == Elsewhere::Unknown {
             return ["headline.unsure", "headline.look"].map(Message::new).into();
         }
@@ -384,9 +392,9 @@ impl Facts {
         ];
         let outdated = &self.replica.outdated_members;
         // These problems have no visible effect on cooking. They are always shown, because they would otherwise go unnoticed.
+        let down =
+            when(self.replica.is_any_node_down(), "headline.replica").into_iter().chain(self.replica.describe_nodes());
         let invisible = [
-            self.backend_problem.map(describe_backend_problem),
-            when(self.replica.is_member_missing, "headline.replica"),
             self.replica.cloned_nodes.first().map(|node| Message::new("headline.cloned").with("node", node)),
             self.describe_missing_spare(),
             count("headline.old_rules", outdated.len()).map(|m| m.with("nodes", join(outdated))),
@@ -395,7 +403,9 @@ impl Facts {
             let reminder = self.reminder.clone().filter(|_| Some(&warning) == self.question.as_ref());
             [warning].into_iter().chain(reminder)
         };
-        let messages = warnings.into_iter().flatten().take(2).flat_map(remind).chain(invisible.into_iter().flatten());
+        let messages = warnings.into_iter().flatten().take(2).flat_map(remind);
+        let backend = self.backend_problem.map(describe_backend_problem);
+        let messages = messages.chain(backend).chain(down).chain(invisible.into_iter().flatten());
         Some(messages.collect::<Vec<_>>()).filter(|messages| !messages.is_empty())
     }
 

@@ -4,9 +4,9 @@
 use brigade_api::kitchen::status::BackendProblem;
 use brigade_kitchen::{Kitchen, Millis, NodeId};
 use brigade_net::clock::boottime_ms;
-use brigade_replica::{RaftNode, Sideline};
+use brigade_replica::{RaftNode, Sideline, Stall};
 
-use super::Control;
+use super::{Control, Evidence, nodes};
 
 /// Minimum duration of an outage before staff are told to empty the ovens.
 const OUTAGE_MS_MIN: Millis = 3_000;
@@ -20,10 +20,15 @@ const OLD_RULES_MS: Millis = 5_000;
 /// Time for which a replica must be cut off before it stops naming its leader. A new leader needs a moment to hear from a majority.
 const ISOLATED_MS: Millis = 500;
 
+/// Time for which the nodes must be slow before staff are told. A busy moment passes sooner.
+const DELAYED_MS: Millis = 10_000;
+
 /// Tracks since when each condition has held on this replica.
 #[derive(Debug, Default)]
 pub struct Observer {
     control: Control,
+    is_cooking_stuck: bool,
+    delayed: Onset,
     uncontrolled: Onset,
     unattended: Onset,
     old_rules: Onset,
@@ -53,13 +58,22 @@ pub struct ReplicaFacts {
     pub is_leader_sidelined: bool,
     /// A node that could take charge if its maintenance ended.
     pub node_in_maintenance: Option<NodeId>,
+    pub missing_members: Vec<NodeId>,
+    pub stalls: Vec<Stall>,
+    /// True if work stands still on so many nodes that no majority is left.
+    pub is_halted: bool,
+    /// The time that a majority needs to answer, if it has been too long for a while.
+    pub delay_ms: Option<Millis>,
+    /// True if a due order waits, and no pizza advances.
+    pub is_cooking_stuck: bool,
 }
 
 impl Observer {
     /// Sets the evidence for the next observations. A standstill may have begun before this observer.
-    pub(crate) fn note_control(&mut self, control: Control, standstill_since: Option<Millis>) {
-        self.uncontrolled.0 = self.uncontrolled.0.or(standstill_since);
-        self.control = control;
+    pub(crate) fn note_evidence(&mut self, evidence: Evidence) {
+        self.uncontrolled.0 = self.uncontrolled.0.or(evidence.standstill_since);
+        self.control = evidence.control;
+        self.is_cooking_stuck = evidence.is_cooking_stuck;
     }
 
     /// Records the current conditions, and returns the facts that follow from them.
@@ -79,6 +93,10 @@ impl Observer {
         self.observe_isolation(node.status().term, is_cut_off, now);
         let outdated = list_outdated_members(node);
         let are_rules_held = self.old_rules.update(!outdated.is_empty() && !is_cut_off, now).exceeds(OLD_RULES_MS, now);
+        let stalls = node.list_stalls();
+        let missing_members = node.list_missing_members();
+        let delay_ms = node.find_delay().map(|delay| delay.as_millis() as u64);
+        let is_delayed = self.delayed.update(delay_ms.is_some(), now).exceeds(DELAYED_MS, now);
         let facts = ReplicaFacts {
             is_cut_off,
             is_control_lost: false,
@@ -87,16 +105,22 @@ impl Observer {
             node_in_maintenance: nodes.find(|id| node.sideline_of(*id) == Some(Sideline::Maintenance)),
             are_ovens_unattended: self.unattended.update(!is_attended, now).exceeds(outage_ms, now),
             is_disk_low: node.space().is_low(),
-            is_member_missing: node.is_member_missing(),
+            is_member_missing: !missing_members.is_empty(),
             is_leader_slow: node.is_leader_slow(),
             outdated_members: if are_rules_held { outdated } else { Vec::new() },
             backend_problem,
             cloned_nodes: Vec::new(),
+            is_halted: nodes::is_halted(node, &stalls, &missing_members, is_cut_off),
+            missing_members,
+            stalls,
+            delay_ms: delay_ms.filter(|_| is_delayed),
+            is_cooking_stuck: self.is_cooking_stuck,
         };
         let is_controlled = node.with_kitchen(|k| facts.has_controller(k) && !k.are_devices_silent());
         let onset = self.uncontrolled.update(!is_controlled || self.control.is_standstill(), now);
-        // The devices' own word outweighs this replica's state, which may be behind.
-        let is_refuted = self.control == Control::Obeyed && !is_cut_off && !node.kitchen().cluster().has_yielded;
+        // The devices' own word outweighs this replica's state, which may be behind. But leases alone cook nothing.
+        let is_refuted =
+            self.control == Control::Obeyed && !is_cut_off && !facts.is_halted && !node.kitchen().cluster().has_yielded;
         ReplicaFacts { is_control_lost: onset.exceeds(outage_ms, now) && !is_refuted, ..facts }
     }
 

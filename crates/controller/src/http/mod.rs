@@ -25,6 +25,8 @@ use axum::Router;
 use axum::middleware::from_fn_with_state;
 use tokio::sync::watch;
 
+use brigade_net::task::Task;
+
 use crate::config::Config;
 use crate::leader;
 use crate::upkeep::Upkeep;
@@ -47,7 +49,8 @@ impl Api {
     ) -> Router {
         let api = Self::start(sources, status, whole.unzip());
         if let Some(upkeep) = api.0.upkeep.clone() {
-            tokio::spawn(routes::alerting::follow(api.clone(), upkeep));
+            let api = api.clone();
+            Task::restartable("alerts", move || routes::alerting::follow(api.clone(), upkeep.clone())).spawn();
         }
         routes::build_router().layer(from_fn_with_state(api.clone(), middleware::edge::edge)).with_state(api)
     }

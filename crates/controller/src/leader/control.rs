@@ -10,10 +10,11 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
-use tracing::info;
+use tracing::{info, warn};
 
-use brigade_kitchen::{Command, Device, Kitchen, Life, Millis, Standing};
+use brigade_kitchen::{Command, Device, Kitchen, Life, Millis, Standing, StandstillWatch};
 use brigade_net::clock::boottime_ms;
+use brigade_net::task;
 use brigade_net::tls::Dialer;
 use brigade_replica::RaftNode;
 
@@ -45,6 +46,7 @@ pub(crate) async fn follow(
     let mut peers = Peers::new(dialer);
     let mut evidence = Evidence::default();
     let mut records = JoinSet::new();
+    let mut pizzas = StandstillWatch::default();
     loop {
         let now = boottime_ms();
         let tenure = {
@@ -71,7 +73,24 @@ pub(crate) async fn follow(
         recorder.lock_receipts().neglected_since = evidence.neglected_since;
         let control = conclude(&node, &evidence, now).unwrap_or_else(|| peers.find_cause(&node, recorder.report()));
         status.send_if_modified(|status| status.set_control(control, now));
-        sleep(CHECK_EVERY).await;
+        watch_pizzas(&node, &mut pizzas, control, &status);
+        task::pause(CHECK_EVERY).await;
+    }
+}
+
+/// The last resort. Time without control does not count, because it has an alarm of its own.
+fn watch_pizzas(node: &RaftNode, watch: &mut StandstillWatch, control: Control, status: &watch::Sender<Status>) {
+    if !matches!(control, Control::Obeyed | Control::Unobserved) {
+        *watch = StandstillWatch::default();
+    }
+    let now = node.now();
+    let waited_ms = node.with_kitchen(|kitchen| watch.observe(kitchen, now));
+    let is_stuck = waited_ms.is_some();
+    if status.send_if_modified(|status| std::mem::replace(&mut status.is_cooking_stuck, is_stuck) != is_stuck) {
+        match waited_ms {
+            Some(ms) => warn!("Orders are waiting, but no pizza has advanced for {} s", ms / 1_000),
+            None => info!("No order waits in vain any more"),
+        }
     }
 }
 

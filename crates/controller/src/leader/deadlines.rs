@@ -10,7 +10,10 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use brigade_kitchen::{Command, Epoch, Kitchen};
+use brigade_net::task;
 use brigade_replica::RaftNode;
+
+use super::attention::Attention;
 
 /// Maximum sleep duration. This limits the delay that a missed wake-up can cause.
 const SLEEP_MAX: Duration = Duration::from_secs(1);
@@ -21,8 +24,16 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// Maximum interval between log entries while a deadline is pending.
 const QUIET_MAX: Duration = Duration::from_secs(5);
 
+/// The same in an idle kitchen. The entry proves that every node can still store, so that the first guest does not find a fault.
+const IDLE_MAX: Duration = Duration::from_secs(60);
+
 /// Proposes `DeadlinesDue` whenever the earliest deadline has passed. Runs until a proposal fails. A failed proposal ends the tenure.
 pub async fn run(node: RaftNode, epoch: Epoch) {
+    run_while_attentive(node, epoch, &Attention::default()).await;
+}
+
+/// Like `run`, but also ends after a pause in which the devices' reports were not read.
+pub(super) async fn run_while_attentive(node: RaftNode, epoch: Epoch, attention: &Attention) {
     let mut applied = node.applied_watch();
     let (mut index, mut last_entry) = (*applied.borrow_and_update(), Instant::now());
     loop {
@@ -32,9 +43,9 @@ pub async fn run(node: RaftNode, epoch: Epoch) {
         if present != index {
             (index, last_entry) = (present, Instant::now());
         }
-        let quiet = last_entry.elapsed() >= QUIET_MAX && next.is_some();
+        let quiet = last_entry.elapsed() >= if next.is_some() { QUIET_MAX } else { IDLE_MAX };
         if wait_ms == Some(0) || quiet {
-            if node.propose(Command::DeadlinesDue, Some(epoch)).await.is_err() {
+            if attention.has_lapsed() || node.propose(Command::DeadlinesDue, Some(epoch)).await.is_err() {
                 return;
             }
             if !quiet && node.with_kitchen(Kitchen::next_deadline) == next {
@@ -44,7 +55,7 @@ pub async fn run(node: RaftNode, epoch: Epoch) {
         }
         let wait = wait_ms.map_or(SLEEP_MAX, |ms| Duration::from_millis(ms).min(SLEEP_MAX));
         tokio::select! {
-            () = tokio::time::sleep(wait) => {}
+            () = task::pause(wait) => {}
             changed = applied.changed() => if changed.is_err() { return },
         }
     }

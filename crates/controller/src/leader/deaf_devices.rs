@@ -19,7 +19,7 @@ const DEAF_MS: Millis = 10_000;
 pub(super) async fn run(shared: Arc<Shared>) {
     let mut awaited_since: BTreeMap<DeviceId, Millis> = BTreeMap::new();
     loop {
-        tokio::time::sleep(TICK).await;
+        brigade_net::task::pause(TICK).await;
         let awaited = find_unreported_devices(&shared);
         awaited_since.retain(|device, _| awaited.contains_key(device));
         for (device, heard_ms) in awaited {
@@ -33,7 +33,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
 /// Returns the devices that have not yet reported their state to this node, along with the time of each device's last heartbeat.
 fn find_unreported_devices(shared: &Shared) -> BTreeMap<DeviceId, Millis> {
     let is_asking =
-        shared.links.presence.is_claiming() && shared.links.subscribed_at().is_some() && shared.quorum.holds();
+        shared.links.presence.is_claiming() && shared.links.subscribed_at().is_some() && shared.quorum.is_recent();
     let kitchen = shared.node.kitchen();
     let is_awaited =
         |id: &DeviceId| is_asking && kitchen.rules().detects_uncontrolled_devices() && kitchen.has_yet_to_report(id);

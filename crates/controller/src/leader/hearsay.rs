@@ -58,7 +58,7 @@ impl Peers {
         self.asked_at = now;
         for (peer, url) in locate_reports(node, &self.dialer) {
             if (is_urgent || Some(peer) == self.leader) && self.asked.insert(peer) {
-                let request = timeout(ASK_TIMEOUT, fetch_report(self.http.clone(), url));
+                let request = timeout(node.stretch(ASK_TIMEOUT), fetch_report(self.http.clone(), url));
                 self.requests.spawn(async move { (peer, now, request.await.ok().flatten()) });
             }
         }

@@ -131,10 +131,18 @@ impl HeartbeatRecorder {
 /// Asks all other replicas in parallel which devices they have heard from. Replicas that do not respond in time are
 /// omitted.
 pub async fn ask_others(http: &PeerHttp, urls: &[String]) -> Vec<HeartbeatReport> {
+    ask_others_within(ASK_LIMIT, http, urls).await
+}
+
+/// Time that another replica has for its report, unless the replicas are slow.
+pub(super) const ASK_LIMIT: Duration = Duration::from_millis(400);
+
+pub(super) async fn ask_others_within(limit: Duration, http: &PeerHttp, urls: &[String]) -> Vec<HeartbeatReport> {
+    brigade_net::task::expect_wait(limit);
     let mut asked = JoinSet::new();
     for url in urls {
         let request = fetch_report(http.clone(), url.clone());
-        asked.spawn(async move { tokio::time::timeout(Duration::from_millis(400), request).await.ok()? });
+        asked.spawn(async move { tokio::time::timeout(limit, request).await.ok()? });
     }
     asked.join_all().await.into_iter().flatten().collect()
 }

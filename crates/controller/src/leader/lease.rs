@@ -1,11 +1,14 @@
-//! Implements the quorum lease and start leases. The quorum lease proves that a majority responded recently, so no other node can be in
-//! charge. A start lease is the response to a device's heartbeat, and lists the instructions that the device may start now.
+//! Implements the quorum lease and start leases. A start lease is the response to a device's heartbeat, and lists the instructions that the
+//! device may start now. docs/develop/architecture.md explains why no former leader can start a motion.
 //!
-//! A start lease is granted only while the quorum lease is valid. Before a start lease is sent, the current time is recorded for each
-//! instruction in it. If the device is later lost, the kitchen uses these timestamps to work out when the device's attempts must have
-//! ended.
+//! A heartbeat is answered once a majority has confirmed a request that left after it arrived, or shortly before. It does not matter how
+//! long that takes. Before a start lease is sent, the current time is recorded for each instruction in it. If the device is later lost, the
+//! kitchen uses these timestamps to work out when the device's attempts must have ended.
+
+use std::time::Duration;
 
 use brigade_kitchen::{DeviceId, Epoch, Instruction, Kitchen, Millis, Op};
+use brigade_net::clock::boottime_ms;
 use brigade_protocol::{Heartbeat, Lease};
 use brigade_replica::RaftNode;
 
@@ -27,6 +30,18 @@ impl QuorumLease {
     /// Returns true if the lease is still valid, which guarantees that no other node has been elected.
     pub fn holds(&self) -> bool {
         self.node.is_leading() && self.node.quorum_age_ms().is_some_and(|age| age <= self.age_ms_max)
+    }
+
+    /// Returns the time until which heartbeats may have arrived, if they are to be answered now (CLOCK_BOOTTIME).
+    pub(super) fn find_covered_until(&self) -> Option<Millis> {
+        // Read the clock first, so that a pause between the two readings makes the result earlier.
+        let now = boottime_ms();
+        (now + self.age_ms_max).checked_sub(self.node.quorum_age_ms().filter(|_| self.node.is_leading())?)
+    }
+
+    /// Like `holds`, but allows for the measured delay. That is enough for messages that start no motion by themselves.
+    pub(super) fn is_recent(&self) -> bool {
+        self.node.is_leading() && self.node.is_heard_within(self.node.stretch(Duration::from_millis(self.age_ms_max)))
     }
 }
 

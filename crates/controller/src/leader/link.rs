@@ -17,6 +17,7 @@ use tracing::{debug, info, warn};
 use brigade_kitchen::{Epoch, Kitchen};
 use brigade_mqtt::{Client, Error, Event, Message, Options as MqttOptions, Publication, Publisher, Qos};
 use brigade_net::clock::boottime_ms;
+use brigade_net::task::Task;
 use brigade_protocol::{Leader, LeaderState, Payload, Topic, cluster, controller_filters, encode};
 use brigade_replica::RaftNode;
 
@@ -224,7 +225,7 @@ impl Connections {
         let (sender, inbox) = mpsc::channel(INBOX);
         let mut tasks = JoinSet::new();
         for number in 0..options.brokers.len() {
-            tasks.spawn(run(links.clone(), node.clone(), number, sender.clone()));
+            tasks.spawn(Task::essential("broker-link", run(links.clone(), node.clone(), number, sender.clone())));
         }
         Self { links, inbox, endpoints, _tasks: tasks }
     }

@@ -1,10 +1,11 @@
 //! Runs the leadership loop. Only the node in charge may instruct devices. Each node waits until its replica is the leader, and then takes
 //! charge by committing a log entry. It serves until the tenure ends, hands over leadership, and waits again.
 //!
-//! This code never assumes that this node is still the leader. The log determines which node is in charge (`take_charge`). The quorum lease
-//! is checked before each message is published. Every entry written during a tenure carries that tenure's epoch. Decisions are made in pure
+//! This code never assumes that this node is still the leader. The log determines which node is in charge (`take_charge`). A start lease
+//! needs a majority's confirmation (`lease`). Every entry written during a tenure carries that tenure's epoch. Decisions are made in pure
 //! functions that the simulation also calls: `dispatch::due`, `lease::answer`, `monitor::judge`, `intake::read`.
 
+mod attention;
 pub mod backend_sync;
 mod backoff;
 mod configured;
@@ -41,6 +42,7 @@ pub mod tenure;
 mod tests;
 pub mod throttle;
 mod tickets;
+mod waiting_beats;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -50,6 +52,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use brigade_kitchen::{Millis, NodeId, Recipe, Settings};
+use brigade_net::task::keep_turning;
 use brigade_net::tls::Dialer;
 use brigade_protocol as protocol;
 use brigade_replica::{RaftNode, Sideline, TransferError};
@@ -81,7 +84,7 @@ pub struct Options {
     pub broker_dialer: Dialer,
     /// TLS settings for fetching heartbeat reports from other replicas.
     pub peer_dialer: Dialer,
-    /// Length of the quorum lease, in milliseconds. This is the minimum election timeout.
+    /// Time for which a majority's confirmation also covers later heartbeats, in milliseconds. This is the minimum election timeout.
     pub quorum_lease_ms: u64,
     /// The main backend, if the kitchen has one.
     pub backend: Option<backend_sync::Options>,
@@ -139,6 +142,7 @@ pub async fn run(
                 continue;
             }
             () = handle_sideline(&node) => continue,
+            never = keep_turning() => never,
             led = leading.wait_for(|_| node.is_leading() && node.sideline().is_none()) => if led.is_err() { break },
         }
         let (replica, heartbeats, tenure_status) = (node.clone(), recorder.clone(), status.clone());
@@ -194,6 +198,7 @@ async fn run_witness(node: &RaftNode, requests: &mut mpsc::Receiver<HandOverRequ
             () = stop.cancelled() => return,
             Some(request) = requests.recv() => drop(request.answer.send(Err(TransferError::NotLeader))),
             () = handle_sideline(node) => {}
+            never = keep_turning() => never,
         }
     }
 }

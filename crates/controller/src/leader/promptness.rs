@@ -9,12 +9,10 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 use tracing::warn;
 
-use brigade_kitchen::{DeviceId, NodeId};
-use brigade_protocol::Heartbeat;
+use brigade_kitchen::NodeId;
 use brigade_replica::RaftNode;
 
 use super::heartbeats::HeartbeatReport;
-use super::memory::DEVICES_MAX;
 use super::tenure::Shared;
 
 /// Length of a round. A round is bad if at least one in `MISSED_ONE_IN` of its heartbeats was missed or nearly missed. It is also bad if too
@@ -37,11 +35,9 @@ const ANNOUNCE_ROUNDS: u32 = 20;
 /// Interval between auditions once staff have been warned.
 const RARE_AUDITION: Duration = Duration::from_secs(10);
 
-/// The heartbeats that the node in charge has answered, or has yet to answer.
+/// How promptly the node in charge has answered the heartbeats.
 #[derive(Default)]
 pub(super) struct Promptness {
-    /// Each device's latest heartbeat that arrived without the quorum lease, with the index of its broker.
-    deferred: BTreeMap<DeviceId, (usize, Heartbeat)>,
     /// Counts of the current round.
     arrived: u32,
     missed: u32,
@@ -63,35 +59,14 @@ struct Round {
 }
 
 impl Promptness {
-    /// `is_near_miss` is true if the majority's response was already overdue. Under packet loss, the lease itself seldom expires.
-    pub fn note_answered(&mut self, device: &DeviceId, is_near_miss: bool) {
-        self.count_heartbeat(is_near_miss);
-        self.deferred.remove(device);
-    }
-
-    /// Keeps a heartbeat until the quorum lease is back. A late answer is safe, because a device counts its lease from the heartbeat.
-    pub fn defer(&mut self, device: DeviceId, link: usize, heartbeat: Heartbeat) {
-        self.count_heartbeat(true);
-        if self.deferred.len() < DEVICES_MAX || self.deferred.contains_key(&device) {
-            self.deferred.insert(device, (link, heartbeat));
-        }
-    }
-
-    pub fn has_deferred(&self) -> bool {
-        !self.deferred.is_empty()
-    }
-
-    pub fn take_deferred(&mut self) -> BTreeMap<DeviceId, (usize, Heartbeat)> {
-        take(&mut self.deferred)
-    }
-
     pub fn note_reports(&mut self, reports: &[HeartbeatReport]) {
         self.unfit.retain(|node| reports.iter().all(|report| report.node != *node));
         self.unfit
             .extend(reports.iter().filter(|report| !report.listening || report.storage_low).map(|report| report.node));
     }
 
-    fn count_heartbeat(&mut self, is_missed: bool) {
+    /// A heartbeat also counts as missed if the majority's response was overdue. Under packet loss, the lease itself seldom expires.
+    pub fn count_heartbeat(&mut self, is_missed: bool) {
         (self.arrived, self.missed) = (self.arrived + 1, self.missed + u32::from(is_missed));
     }
 
@@ -121,12 +96,11 @@ pub(super) fn is_quorum_overdue(node: &RaftNode) -> bool {
 
 /// Returns the node that should take charge instead of this one. Until then, keeps the announcement of slowness up to date.
 pub(super) async fn wait_for_better_node(shared: Arc<Shared>) -> NodeId {
-    let silence_ms_max = 4 * shared.node.options().election_max_ms;
     let (mut audition_at, mut was_announced) = (Instant::now(), false);
     shared.node.announce_slowness(false);
     loop {
         watch_round(&shared).await;
-        let has_majority = shared.node.quorum_age_ms().is_some_and(|age| age <= silence_ms_max);
+        let has_majority = shared.node.is_heard_within(4 * shared.node.measure_election_timeout());
         let voters = shared.node.status().voters.len();
         let is_slow = shared.promptness.lock().end_round(has_majority, voters);
         let is_announced = shared.promptness.lock().unrecovered >= ANNOUNCE_ROUNDS;

@@ -132,7 +132,7 @@ impl RivalWatch {
     async fn answer_rivals(&mut self) -> bool {
         let mut foreign = self.shared.links.presence.take_announcements();
         foreign.retain(|heard| self.is_foreign(heard));
-        if !foreign.is_empty() && self.shared.quorum.holds() {
+        if !foreign.is_empty() && self.shared.quorum.is_recent() {
             self.shared.links.announce(self.shared.epoch, LeaderState::Up);
         }
         for heard in foreign.iter().filter(|heard| heard.is_trusted) {

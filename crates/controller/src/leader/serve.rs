@@ -12,12 +12,14 @@ use tracing::{debug, info, warn};
 use brigade_kitchen::{Command, Device, DeviceId, DeviceKind, Life, Millis, Reply};
 use brigade_mqtt::{Publication, Qos};
 use brigade_net::clock::boottime_ms;
+use brigade_net::task;
 use brigade_protocol::{AllCmd, Cmd, HEARTBEAT_MS, Heartbeat, Leader, Leaf, Lease, Payload, Receipt, Topic, encode};
+use brigade_replica::Stage;
 use brigade_web::access::{Bucket, Limiter};
 
 use crate::headline::{Control, Headline, Observer};
 
-use super::heartbeats::{HeartbeatReport, ask_others, locate_reports, merged};
+use super::heartbeats::{ASK_LIMIT, HeartbeatReport, ask_others_within, locate_reports, merged};
 use super::impairment::{Suspicion, choose_successor};
 use super::intake::{MessageAction, is_outdated_leader_message, read};
 use super::link::Inbound;
@@ -26,6 +28,7 @@ use super::promptness::is_quorum_overdue;
 use super::status::BrokerStatus;
 use super::tenure::{EndOfTenure, Shared};
 use super::throttle::Throttle;
+use super::waiting_beats::Beat;
 use super::{dispatch as deciding, lease, neglect, room, tickets};
 
 /// Interval at which the dispatch and monitor tasks run if nothing wakes them.
@@ -60,23 +63,24 @@ const UNHEARD_MS_MAX: Millis = 6_000;
 /// invalid topics bypass `Throttle`.
 static WARNINGS: LazyLock<Limiter<()>> = LazyLock::new(|| Limiter::new(Bucket { per_s_milli: 1_000, burst: 100 }));
 
-/// Processes messages from devices until the connections are closed or a report can't be recorded.
+/// Processes messages from devices until the connections are closed, a report can't be recorded, or this node has been paused.
 ///
-/// In the second case, the tenure ends, and the next node in charge asks every device for its state.
+/// The tenure then ends, and the next node in charge asks every device for its state.
 pub(super) async fn intake(shared: &Arc<Shared>, inbox: &mut mpsc::Receiver<Inbound>) {
     let mut records: JoinSet<bool> = JoinSet::new();
     let mut throttle = Throttle::new(shared.options.speed);
     let mut release = tokio::time::interval(RELEASE_TICK);
     release.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-    loop {
-        let has_waiting = throttle.has_waiting() || shared.promptness.lock().has_deferred();
+    while shared.attention.renew() {
+        let has_waiting = throttle.has_waiting() || !shared.waiting_beats.lock().is_empty();
         tokio::select! {
+            () = task::pause(TICK) => {}
             inbound = inbox.recv(), if records.len() < REPORTS_MAX => match inbound {
                 Some(inbound) => receive_or_defer(shared, inbound, &mut throttle, &mut records),
                 None => return,
             },
             _ = release.tick(), if has_waiting && records.len() < REPORTS_MAX => {
-                answer_deferred_beats(shared);
+                answer_covered_beats(shared);
                 for inbound in throttle.release_due(boottime_ms()) {
                     receive(shared, inbound, &mut records);
                 }
@@ -124,11 +128,9 @@ fn receive(shared: &Arc<Shared>, inbound: Inbound, records: &mut JoinSet<bool>) 
             if shared.node.kitchen().device(&device).is_some() {
                 shared.recorder.lock_receipts().note_support(&device, receipt);
             }
-            if answer_beat(shared, inbound.link, &device, &heartbeat) {
-                shared.promptness.lock().note_answered(&device, is_quorum_overdue(&shared.node));
-            } else {
-                shared.promptness.lock().defer(device, inbound.link, heartbeat);
-            }
+            shared.promptness.lock().count_heartbeat(is_quorum_overdue(&shared.node));
+            shared.waiting_beats.lock().add(device, Beat { link: inbound.link, heartbeat, arrived_at: boottime_ms() });
+            answer_covered_beats(shared);
         }
         MessageAction::Nothing => {}
         MessageAction::Leader(leader) => replace_leader_message(shared, &leader),
@@ -169,26 +171,22 @@ async fn record(shared: Arc<Shared>, command: Command) -> bool {
     true
 }
 
-fn answer_deferred_beats(shared: &Shared) {
-    if shared.quorum.holds() {
-        let deferred = shared.promptness.lock().take_deferred();
-        for (device, (link, heartbeat)) in deferred {
-            answer_beat(shared, link, &device, &heartbeat);
-        }
+fn answer_covered_beats(shared: &Shared) {
+    let Some(covered_until) = shared.quorum.find_covered_until() else { return };
+    let covered = shared.waiting_beats.lock().take_covered(covered_until);
+    for (device, Beat { link, heartbeat, .. }) in covered {
+        answer_beat(shared, link, &device, &heartbeat);
     }
 }
 
-/// Responds to a heartbeat with a start lease, if the device may have one. Returns false if the quorum lease is not valid.
-fn answer_beat(shared: &Shared, link: usize, device: &DeviceId, heartbeat: &Heartbeat) -> bool {
-    if !shared.quorum.holds() {
-        return false;
-    }
+/// Responds to a heartbeat with a start lease, if the device may have one.
+fn answer_beat(shared: &Shared, link: usize, device: &DeviceId, heartbeat: &Heartbeat) {
     let (answer, is_tablet) = {
         let kitchen = shared.node.kitchen();
         let answer = lease::answer(&kitchen, &mut shared.memory(), shared.epoch, device, heartbeat, shared.node.now());
         (answer, kitchen.device(device).is_some_and(is_tablet))
     };
-    let Some(mut answer) = answer else { return true };
+    let Some(mut answer) = answer else { return };
     if is_tablet && answer.open.len() <= TABLET_TASKS_MAX {
         answer.headline.clone_from(&shared.headline.lock());
         let part = tickets::choose_part(&shared.node.kitchen(), device, heartbeat.seq);
@@ -200,7 +198,6 @@ fn answer_beat(shared: &Shared, link: usize, device: &DeviceId, heartbeat: &Hear
         shared.leases.fetch_add(1, Relaxed);
         note_answer(shared, device, heartbeat);
     }
-    true
 }
 
 fn note_answer(shared: &Shared, id: &DeviceId, heartbeat: &Heartbeat) {
@@ -221,8 +218,7 @@ fn is_tablet(device: &Device) -> bool {
 /// headline's forecasts itself, it would delay the leases for other devices.
 pub(super) fn refresh_headline(shared: &Shared, observer: &mut Observer) {
     let backend_problem = shared.status.borrow().backend_problem;
-    let (control, since) = shared.status.borrow().read_control();
-    observer.note_control(control, since);
+    observer.note_evidence(shared.status.borrow().read_evidence());
     let replica = observer.observe(&shared.node, backend_problem, false);
     shared.replica_facts.lock().clone_from(&replica);
     if !shared.node.kitchen().devices().any(is_tablet) {
@@ -235,7 +231,7 @@ pub(super) fn refresh_headline(shared: &Shared, observer: &mut Observer) {
 
 /// Replaces an outdated leader message on the brokers with this node's own.
 fn replace_leader_message(shared: &Shared, leader: &Leader) {
-    if is_outdated_leader_message(leader, shared.epoch) && shared.quorum.holds() {
+    if is_outdated_leader_message(leader, shared.epoch) && shared.quorum.is_recent() {
         shared.links.announce(shared.epoch, brigade_protocol::LeaderState::Up);
     }
 }
@@ -245,19 +241,24 @@ pub(super) async fn dispatch(shared: Arc<Shared>) {
     let mut applied = shared.node.applied_watch();
     loop {
         // Nothing announces that the quorum lease is back.
-        let pause = if shared.quorum.holds() { TICK } else { RELEASE_TICK };
-        send_due(&shared);
+        let pause = if shared.quorum.is_recent() { TICK } else { RELEASE_TICK };
+        let index = shared.node.applied_index();
+        if may_send(&shared) && send_due(&shared) {
+            shared.dispatched.store(index, Relaxed);
+        }
         tokio::select! {
-            () = tokio::time::sleep(pause) => {}
+            () = task::pause(pause) => {}
             changed = applied.changed() => if changed.is_err() { return },
         }
     }
 }
 
-fn send_due(shared: &Shared) {
-    if !shared.quorum.holds() || shared.links.subscribed_at().is_none() {
-        return;
-    }
+fn may_send(shared: &Shared) -> bool {
+    shared.quorum.is_recent() && shared.links.subscribed_at().is_some()
+}
+
+/// Returns true if nothing that is due remains unsent.
+fn send_due(shared: &Shared) -> bool {
     publish_zones(shared);
     let (outgoing, mono) = {
         let kitchen = shared.node.kitchen();
@@ -267,21 +268,24 @@ fn send_due(shared: &Shared) {
         memory.forget_except(|id| kitchen.is_open(id));
         (outgoing, mono)
     };
+    let mut is_complete = true;
     for deciding::Outgoing { device, cmd } in outgoing {
         let link = link_of(shared, &device, mono);
-        if !shared.quorum.holds() || !publish(shared, link, &device, &cmd) {
+        if !shared.quorum.is_recent() || !publish(shared, link, &device, &cmd) {
             let mut memory = shared.memory();
             memory.sent.remove(&cmd.id);
             memory.asked.remove(&device);
+            is_complete = false;
         }
     }
+    is_complete
 }
 
 /// Publishes any new messages that hold or resume a zone. They are sent to all devices, through every broker. If a message is lost, the
 /// device learns of the change from its next lease.
 fn publish_zones(shared: &Shared) {
     let changed = deciding::zones_due(&shared.node.kitchen(), &mut shared.memory(), shared.epoch);
-    for cmd in changed.iter().filter(|_| shared.quorum.holds()) {
+    for cmd in changed.iter().filter(|_| shared.quorum.is_recent()) {
         let topic = Topic::All.name(&shared.options.kitchen);
         let publication = Publication::new(topic, encode(cmd), Qos::from(AllCmd::LEAF.qos()));
         shared.links.publish(None, &publication.expiring(ZONE_TTL));
@@ -318,7 +322,8 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
     let mut observer = Observer::default();
     let mut turn_began = shared.since_ms;
     loop {
-        tokio::time::sleep(TICK).await;
+        task::pause(TICK).await;
+        note_waiting_work(&shared);
         if shared.node.sideline().is_some() {
             return EndOfTenure::Maintenance;
         }
@@ -328,7 +333,7 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
             || shared.node.kitchen().devices().any(|device| device.life == Life::Suspect);
         if is_troubled || reports.0 + ASK_OTHERS_MS <= mono {
             let urls: Vec<String> = locate_reports(&shared.node, &shared.options.peer_dialer).into_values().collect();
-            reports = (mono, ask_others(&http, &urls).await);
+            reports = (mono, ask_others_within(shared.node.stretch(ASK_LIMIT), &http, &urls).await);
             shared.promptness.lock().note_reports(&reports.1);
         }
         if refreshed_at + ASK_OTHERS_MS <= mono {
@@ -372,6 +377,15 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
     }
 }
 
+/// Adds this tenure's stages to the node's measure of progress.
+fn note_waiting_work(shared: &Shared) {
+    let dispatched = shared.dispatched.load(Relaxed);
+    // `impairment` is quicker to judge a node without a broker, and knows whether another one would do better.
+    let is_unsent = dispatched < shared.node.applied_index() && may_send(shared) && shared.links.presence.is_claiming();
+    shared.node.note_waiting(Stage::Sent, is_unsent.then_some(dispatched));
+    shared.node.note_waiting(Stage::Confirmed, shared.status.borrow().standstill_since);
+}
+
 fn check_instructions(shared: &Shared) {
     let now = shared.node.now();
     let mono = boottime_ms();
@@ -381,7 +395,7 @@ fn check_instructions(shared: &Shared) {
 
 /// Returns true if this node sends leases or instructions in vain, for example because a broker's access list discards them.
 fn is_unheard(shared: &Shared, turn_began: Millis, now: Millis) -> bool {
-    let is_unanswered = shared.status.borrow().control == Control::Unanswered && shared.quorum.holds();
+    let is_unanswered = shared.status.borrow().control == Control::Unanswered && shared.quorum.is_recent();
     let since = shared.status.borrow().standstill_since;
     let receipts = shared.recorder.lock_receipts();
     let is_answering = receipts.answered_at >= turn_began + TURN_MS && now < receipts.answered_at + HEARTBEAT_MS;

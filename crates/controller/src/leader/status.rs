@@ -3,11 +3,15 @@
 use std::collections::BTreeMap;
 
 use brigade_kitchen::{DeviceId, Epoch, NodeId};
+use brigade_net::clock::boottime_ms;
 use brigade_protocol::recall::Recall;
 
-use crate::headline::Control;
+use crate::headline::{Control, Evidence};
 
 pub use brigade_api::kitchen::status::BackendProblem;
+
+/// Age at which a conclusion no longer counts, for example just after a freeze.
+const CONTROL_MS_MAX: u64 = 2_000;
 
 /// Whether a node is in charge of the devices, along with its connections and counters.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -21,6 +25,10 @@ pub struct Status {
     pub control: Control,
     /// Since when `control` has shown a standstill, in milliseconds (CLOCK_BOOTTIME).
     pub standstill_since: Option<u64>,
+    /// When `control` was last concluded, in milliseconds (CLOCK_BOOTTIME).
+    pub control_checked_at: Option<u64>,
+    /// True if a due order waits, and no pizza advances.
+    pub is_cooking_stuck: bool,
     /// Connection status of each configured broker.
     pub brokers: Vec<BrokerStatus>,
     /// State of the connection to the main backend. None before the first exchange.
@@ -46,12 +54,15 @@ pub struct Status {
 }
 
 impl Status {
-    pub(crate) fn read_control(&self) -> (Control, Option<u64>) {
-        (self.control, self.standstill_since)
+    pub(crate) fn read_evidence(&self) -> Evidence {
+        let Self { control, standstill_since, is_cooking_stuck, .. } = *self;
+        let is_stale = self.control_checked_at.is_some_and(|at| boottime_ms() > at + CONTROL_MS_MAX);
+        Evidence { control: if is_stale { Control::Unknown } else { control }, standstill_since, is_cooking_stuck }
     }
 
     /// Returns true if the value has changed.
     pub(super) fn set_control(&mut self, control: Control, now: u64) -> bool {
+        self.control_checked_at = Some(now);
         self.standstill_since = control.is_standstill().then(|| self.standstill_since.unwrap_or(now));
         std::mem::replace(&mut self.control, control) != control
     }

@@ -16,17 +16,20 @@ use tracing::{debug, info, warn};
 
 use brigade_kitchen::{Command, Epoch, NodeId, Reply};
 use brigade_net::clock::boottime_ms;
+use brigade_net::task::{Task, with_clone};
 use brigade_protocol::LeaderState;
-use brigade_replica::{ProposeError, RaftNode};
+use brigade_replica::{ProposeError, RaftNode, Stage};
 
 use crate::forecasts::Forecasts;
 
+use super::attention::Attention;
 use super::heartbeats::HeartbeatRecorder;
 use super::lease::QuorumLease;
 use super::link::{Connections, Links};
 use super::memory::Memory;
 use super::promptness::{self, Promptness};
 use super::rivals::RivalWatch;
+use super::waiting_beats::WaitingBeats;
 use super::{HandOverRequest, Options, Status, backend_sync, deadlines, deaf_devices, initial_setup, rules, serve};
 
 /// Reason why a tenure ended.
@@ -56,6 +59,8 @@ pub enum EndOfTenure {
     Broken,
     /// The devices' heartbeats arrive, but this node's answers don't.
     Unheard,
+    /// This node has not read the devices' messages for a while, for example because it was frozen.
+    Paused,
 }
 
 impl fmt::Display for EndOfTenure {
@@ -72,6 +77,7 @@ impl fmt::Display for EndOfTenure {
             Self::Maintenance => "it is in maintenance",
             Self::Renewed => "it is reclaiming the devices with a new epoch",
             Self::Reconfigured => "its brokers or its backend have changed",
+            Self::Paused => "it has been paused, and must ask the devices for their state",
             Self::Broken => "its entries are no longer being committed",
         })
     }
@@ -106,6 +112,10 @@ pub struct Shared {
     /// The latest inputs to the headline that are not part of the replicated state.
     pub(super) replica_facts: Mutex<crate::headline::ReplicaFacts>,
     pub(super) promptness: Mutex<Promptness>,
+    pub(super) waiting_beats: Mutex<WaitingBeats>,
+    pub(super) attention: Attention,
+    /// The latest applied index for which every instruction has been published.
+    pub(super) dispatched: AtomicU64,
     /// The other node that is best connected to the devices.
     pub(super) successor: Mutex<Option<NodeId>>,
     memory: Mutex<Memory>,
@@ -120,6 +130,9 @@ impl Shared {
     /// Proposes a command under this tenure's epoch. Returns None if the command was not confirmed. This means that the tenure is about to
     /// end, or that the outcome is unknown. In the latter case, the command is proposed again later if it is still needed.
     pub async fn propose(&self, command: Command) -> Option<Reply> {
+        if self.attention.has_lapsed() {
+            return None;
+        }
         match self.node.propose(command, Some(self.epoch)).await {
             Ok(proposed) => Some(proposed.reply),
             Err(error) => {
@@ -171,6 +184,9 @@ impl Tenure {
             headline: Mutex::default(),
             replica_facts: Mutex::default(),
             promptness: Mutex::default(),
+            waiting_beats: Mutex::default(),
+            attention: Attention::default(),
+            dispatched: AtomicU64::new(0),
             successor: Mutex::default(),
             memory: Mutex::new(memory),
         });
@@ -199,14 +215,16 @@ impl Tenure {
         if initial_setup::set_up_kitchen(shared).await.is_none() {
             return EndOfTenure::Broken;
         }
-        tasks.spawn(serve::dispatch(shared.clone()));
+        tasks.spawn(Task::essential("dispatch", serve::dispatch(shared.clone())));
         // The first report to the backend must not deny a standstill that began before this tenure.
         serve::refresh_headline(shared, &mut crate::headline::Observer::default());
-        tasks.spawn(deadlines::run(shared.node.clone(), shared.epoch));
-        tasks.spawn(backend_sync::run(shared.clone()));
-        tasks.spawn(rules::run(shared.clone()));
-        tasks.spawn(deaf_devices::run(shared.clone()));
-        let mut monitor = tokio::spawn(serve::monitor(shared.clone()));
+        let own = shared.clone();
+        let timers = async move { deadlines::run_while_attentive(own.node.clone(), own.epoch, &own.attention).await };
+        tasks.spawn(Task::essential("deadlines", timers));
+        tasks.spawn(Task::restartable("backend-sync", with_clone(shared.clone(), backend_sync::run)));
+        tasks.spawn(Task::restartable("rules", with_clone(shared.clone(), rules::run)));
+        tasks.spawn(Task::restartable("deaf-devices", with_clone(shared.clone(), deaf_devices::run)));
+        let mut monitor = Task::essential("monitor", serve::monitor(shared.clone())).spawn();
         let end = tokio::select! {
             () = serve::intake(shared, &mut connections.inbox) => EndOfTenure::Broken,
             () = stop.cancelled() => EndOfTenure::Stopped,
@@ -219,8 +237,14 @@ impl Tenure {
             _ = tasks.join_next() => EndOfTenure::Broken,
         };
         monitor.abort();
+        // A task that blocks its thread can't be ended, and this node must not claim to be in charge meanwhile.
+        shared.status.send_modify(|status| status.in_charge = false);
         tasks.shutdown().await;
-        end
+        [Stage::Sent, Stage::Confirmed].into_iter().for_each(|stage| shared.node.note_waiting(stage, None));
+        match end {
+            EndOfTenure::Broken if shared.attention.has_lapsed() => EndOfTenure::Paused,
+            end => end,
+        }
     }
 
     /// Ends the tenure, and transfers leadership if this node is still the leader. This node stopped sending to devices when `serve`
@@ -242,7 +266,11 @@ impl Tenure {
             EndOfTenure::Stopped | EndOfTenure::Maintenance => (None, None),
             EndOfTenure::NoBroker | EndOfTenure::Deaf | EndOfTenure::Unheard => (*shared.successor.lock(), None),
             EndOfTenure::StorageLow(to) | EndOfTenure::Slow(to) => (Some(to), None),
-            EndOfTenure::Replaced | EndOfTenure::Renewed | EndOfTenure::Reconfigured | EndOfTenure::Broken => return,
+            EndOfTenure::Replaced
+            | EndOfTenure::Renewed
+            | EndOfTenure::Reconfigured
+            | EndOfTenure::Broken
+            | EndOfTenure::Paused => return,
         };
         let alone = shared.node.peers().len() < 2;
         if answer.is_none() && (alone || !shared.node.is_leading()) {

@@ -44,26 +44,30 @@ pub(super) fn route_peers(
 pub(super) fn spawn_duties(
     supervisor: &mut Supervisor,
     roster: Roster,
-    reload_broker: Option<impl Fn() + Send + Sync + 'static>,
+    reload_broker: Option<impl Fn() + Clone + Send + Sync + 'static>,
     (peers, status): (&Dialer, &Arc<watch::Sender<Status>>),
     stop: &CancellationToken,
 ) {
     let (node, config) = (roster.node.clone(), roster.config.clone());
     let Some(dir) = config.enrolment.as_ref().map(|options| options.dir.clone()) else { return };
     if let (Some(access), Some(reload)) = (&config.embedded_broker_access, reload_broker) {
-        supervisor.spawn_observer(logins::follow(node.clone(), config.kitchen.to_string(), access.access(), reload));
+        let input = (node.clone(), config.kitchen.to_string(), access.access(), reload);
+        supervisor
+            .spawn_observer("logins", input, |(node, name, access, reload)| logins::follow(node, name, access, reload));
     }
-    supervisor.spawn_observer(renewal::follow(node.clone(), config.clone(), dir.clone(), peers.clone()));
-    supervisor.spawn_observer(member_list::follow(node.clone(), dir.clone()));
+    let input = (node.clone(), config.clone(), dir.clone(), peers.clone());
+    supervisor.spawn_observer("renewal", input, |(node, config, dir, peers)| renewal::follow(node, config, dir, peers));
+    supervisor.spawn_observer("member-list", (node.clone(), dir.clone()), |(node, dir)| member_list::follow(node, dir));
     if config.find_movable_address().is_some() {
         let (group, dialer) = (Group::of_kitchen(config.kitchen.as_str()), peers.clone());
-        supervisor.spawn_observer(backend_search::follow(node.clone(), dir.clone(), status.subscribe()));
-        supervisor.spawn_observer(
-            Search { node: node.clone(), group, dir: dir.clone(), dialer, status: status.clone() }.run(),
-        );
+        let input = (node.clone(), dir.clone(), status.subscribe());
+        supervisor
+            .spawn_observer("backend-search", input, |(node, dir, status)| backend_search::follow(node, dir, status));
+        let search = Search { node: node.clone(), group, dir: dir.clone(), dialer, status: status.clone() };
+        supervisor.spawn_observer("node-search", search, Search::run);
     }
-    let stop = stop.clone();
-    supervisor.spawn_observer(async move {
+    supervisor.spawn_observer("roster", (roster, dir, stop.clone()), |(roster, dir, stop)| async move {
+        let Roster { node, config, .. } = roster.clone();
         tokio::select! {
             () = roster.run(&dir) => {}
             () = timers::wait_for_longer_timers(&node, &config.raft, &dir) => stop.cancel(),

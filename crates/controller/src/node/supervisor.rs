@@ -7,6 +7,7 @@ use tokio::task::{JoinHandle, JoinSet};
 use tokio_util::sync::CancellationToken;
 
 use brigade_mqtt::broker::Broker;
+use brigade_net::task::{self, Task};
 use brigade_replica::RaftNode;
 
 /// Shutdown timeout for services.
@@ -32,14 +33,32 @@ impl Supervisor {
         }
     }
 
-    /// Starts a service. The service must end when the token that it receives is cancelled.
-    pub fn spawn<F: Future<Output = ()> + Send + 'static>(&mut self, service: impl FnOnce(CancellationToken) -> F) {
-        self.services.spawn(service(self.stop_services.clone()));
+    /// Starts a server that the node can't do without. It must end when the token that it receives is cancelled, and no sooner.
+    pub fn spawn_server<F>(&mut self, name: &'static str, serve: impl FnOnce(CancellationToken) -> F)
+    where
+        F: Future<Output = ()> + Send + 'static,
+    {
+        let stop = self.stop_services.clone();
+        self.services.spawn(Task::essential(name, task::fail_unless_stopped(name, serve(stop.clone()), stop)));
     }
 
-    /// Starts a task that observes the leader task. It is aborted when the leader task has ended.
-    pub fn spawn_observer(&mut self, observer: impl Future<Output = ()> + Send + 'static) {
-        self.observers.spawn(observer);
+    /// Starts a restartable service. Each start gets a clone of `input`, and must end when the token is cancelled.
+    pub fn spawn<T, F>(&mut self, name: &'static str, input: T, service: fn(T, CancellationToken) -> F)
+    where
+        T: Clone + Send + 'static,
+        F: Future<Output = ()> + Send + 'static,
+    {
+        let stop = self.stop_services.clone();
+        self.services.spawn(Task::restartable(name, move || service(input.clone(), stop.clone())));
+    }
+
+    /// Starts a restartable task that observes the leader task. It is aborted when the leader task has ended.
+    pub fn spawn_observer<T, F>(&mut self, name: &'static str, input: T, observer: fn(T) -> F)
+    where
+        T: Clone + Send + 'static,
+        F: Future<Output = ()> + Send + 'static,
+    {
+        self.observers.spawn(Task::restartable(name, task::with_clone(input, observer)));
     }
 
     /// Waits until `stop` is cancelled or the replica has a fatal error, then stops all components. Returns the fatal error, if any.
@@ -57,7 +76,8 @@ impl Supervisor {
         if let Some(broker) = self.broker {
             let _ = tokio::task::spawn_blocking(move || broker.stop()).await;
         }
-        fatal
+        // A panic in Raft or in the state machine fails its task, and raises the fatal error a moment later.
+        fatal.or_else(|| task::find_failure().and(self.node.watch_fatal().borrow().clone()))
     }
 
     /// Signals all services to stop, and aborts any that are still running when the shutdown timeout expires.

@@ -11,7 +11,7 @@ use super::guards::{Bounds, Guards};
 use super::properties::{EARLIER_BOOT, FENCED, LEASED, NO_CONCURRENT_ATTEMPTS, ONCE, OVER};
 
 /// The smallest bounds that still exercise every guard. One device may reboot at any time.
-const FULL: Bounds = Bounds { lease: 2, max: 1, margin: 2, orphan: 0, tenures: 2, reboots: 1 };
+const FULL: Bounds = Bounds { lease: 2, max: 1, margin: 2, delay: 3, orphan: 0, tenures: 2, reboots: 1 };
 /// Bounds for tasks that have an `after` condition. Such a task may still start up to two time units after its lease has expired.
 const AFTER: Bounds = Bounds { lease: 1, orphan: 2, reboots: 0, ..FULL };
 /// Bounds for guards that do not involve reboots.
@@ -87,6 +87,11 @@ fn attempts_overlap_if_lease_period_starts_when_lease_arrives() {
 #[test]
 fn attempts_overlap_if_quorum_lease_is_disabled() {
     assert_violated(Guards { quorum_lease: false, ..Guards::ALL }, SHORT, NO_CONCURRENT_ATTEMPTS);
+}
+
+#[test]
+fn attempts_overlap_if_slow_confirmation_counts_from_its_response() {
+    assert_violated(Guards { covers_from_request: false, ..Guards::ALL }, SHORT, NO_CONCURRENT_ATTEMPTS);
 }
 
 #[test]

@@ -14,8 +14,8 @@ pub struct Controller {
     pub view: Option<Kitchen>,
     /// Time since another node was elected. Set only while this controller's quorum lease may still be valid.
     pub replaced: Option<Span>,
-    /// For each device, the age of a heartbeat that has passed the quorum-lease check but has not been answered yet. This models a pause
-    /// between the check and the response.
+    /// For each device, the age of a heartbeat that a confirmation covers, but that has not been answered yet. The confirmation may still
+    /// be on its way, or the controller may be paused. The answer can thus leave long after another node's election.
     pub admitted: [Option<Span>; 2],
     /// For each attempt, the time since it was last listed in a lease during this tenure.
     pub named: [Option<Span>; ATTEMPTS],
@@ -49,7 +49,7 @@ impl Controller {
         self.named.iter_mut().chain(&mut self.overdue).chain(judged).for_each(age);
         let is_useful = |s: Span| s < bounds.lease || !guards.lease_from_sending;
         self.admitted = self.admitted.map(|sent| sent.map(|s| s + 1).filter(|s| is_useful(*s)));
-        self.replaced = self.replaced.map(|s| (s + 1).min(bounds.margin + 1));
+        self.replaced = self.replaced.map(|s| (s + 1).min(bounds.cover(guards) + 1));
         if !self.quorum_holds(guards, bounds) && self.admitted == [None; 2] && guards.commit_first {
             *self = Self::default();
         }
@@ -60,9 +60,10 @@ impl Controller {
         self.view.as_ref().unwrap_or(kitchen)
     }
 
-    /// Mirrors `QuorumLease::holds`. After another node is elected, the lease can remain valid for up to the maximum election timeout.
+    /// Mirrors `QuorumLease::find_covered_until`: returns true if a heartbeat that arrives now can be covered. A majority confirms only
+    /// requests that left before it elected another node. Release 0.5.0 answers a subset of these heartbeats.
     pub fn quorum_holds(&self, guards: &Guards, bounds: &Bounds) -> bool {
-        let lasts = self.replaced.is_none_or(|ago| ago <= bounds.margin);
+        let lasts = self.replaced.is_none_or(|ago| ago <= bounds.cover(guards));
         self.epoch > 0 && (lasts || !guards.quorum_lease)
     }
 

@@ -14,8 +14,10 @@ pub struct Guards {
     pub start_lease: bool,
     /// A device counts a lease's duration from the time it sent the heartbeat, not from the time the lease arrived (`Pulse::answered`).
     pub lease_from_sending: bool,
-    /// A controller answers heartbeats only while its quorum lease is valid (`serve::answer_beat`).
+    /// A controller answers only the heartbeats that a majority's confirmation covers (`serve::answer_covered_beats`).
     pub quorum_lease: bool,
+    /// A confirmation counts from the time its request left, not from the time its response arrived (`QuorumLease::find_covered_until`).
+    pub covers_from_request: bool,
     /// A controller remembers which attempts it has listed in leases (`lease::answer`). `Outcome::NeverNamed` and `Outcome::ByTime` rely on
     /// this record.
     pub names_remembered: bool,
@@ -45,6 +47,7 @@ impl Guards {
         start_lease: true,
         lease_from_sending: true,
         quorum_lease: true,
+        covers_from_request: true,
         names_remembered: true,
         withheld: true,
         overdue_unnamed: true,
@@ -67,6 +70,8 @@ pub struct Bounds {
     pub margin: Span,
     /// `orphan_ms` for tasks with `after`; 0 if there are none.
     pub orphan: Span,
+    /// Longest time that a majority's response may take. It is longer than `margin`, which allows for no delay.
+    pub delay: Span,
     /// Maximum number of tenures.
     pub tenures: u8,
     /// Maximum number of reboots across all devices.
@@ -80,6 +85,11 @@ impl Bounds {
         let margin = if guards.margin { self.margin } else { 0 };
         let orphan = if guards.orphan { self.orphan } else { 0 };
         self.lease + self.max + margin + orphan
+    }
+
+    /// Returns how long after another node's election a heartbeat may arrive, and still be covered by a former leader's confirmation.
+    pub fn cover(&self, guards: &Guards) -> Span {
+        self.margin + if guards.covers_from_request { 0 } else { self.delay }
     }
 
     /// Returns the length of the period in which a lease allows a task to start. The period begins with the heartbeat that requested the

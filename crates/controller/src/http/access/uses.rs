@@ -51,7 +51,7 @@ impl Api {
             return;
         }
         let (api, token, authorization) = (self.clone(), token.clone(), headers.get(AUTHORIZATION).cloned());
-        tokio::spawn(async move {
+        brigade_net::task::spawn_brief(async move {
             api.0.recorded_uses.forget(|token| api.node().with_kitchen(|kitchen| kitchen.token(token).is_none()));
             if !api.record_use(&token, hour, authorization).await {
                 api.0.recorded_uses.undo(&token);

@@ -36,7 +36,7 @@ const BEHIND_MAX: u64 = 1_000;
     extensions(("x-problems" = json!([Kind::Stopping]))),
 )]
 pub async fn livez(State(api): State<Api>) -> Result<&'static str, Problem> {
-    match api.node().watch_fatal().borrow().as_ref() {
+    match api.node().watch_fatal().borrow().as_deref().or(brigade_net::task::find_failure()) {
         None => Ok("ok\n"),
         Some(reason) => Err(Problem::new(Kind::Stopping, format!("this replica stopped: {reason}"))),
     }
@@ -80,6 +80,7 @@ pub async fn readyz(
     // Don't warn during a start or an election, because both end by themselves.
     let is_relevant = demands.control || replica.is_control_lost || replica.control == Control::DevicesOff;
     findings.extend(describe_standstill(&api, &replica).filter(|_| is_relevant && cut_off.is_none()));
+    findings.extend(replica.is_cooking_stuck.then(|| "orders are waiting, but no pizza advances".to_owned()));
     let is_standing_still = api.node().with_kitchen(|kitchen| replica.is_standing_still(kitchen, wall_ms()));
     let header = cut_off.as_ref().map(|_| CUT_OFF_HEADER).or(is_standing_still.then_some(STANDSTILL_HEADER));
     // This route requires no token, but the full headline can contain device and staff names. Show the full headline only to callers that
@@ -135,6 +136,8 @@ fn reasons(api: &Api) -> Vec<String> {
     if let Some(reason) = node.watch_fatal().borrow().as_ref() {
         reasons.push(format!("this replica stopped: {reason}"));
     }
+    let stall = node.list_stalls().into_iter().find(|stall| stall.node == node.node_id() && !stall.is_over);
+    reasons.extend(stall.map(|stall| format!("this node's work stands still at the stage \"{}\"", stall.place)));
     let behind = node.status().committed.unwrap_or(0).saturating_sub(node.applied_index());
     if behind > BEHIND_MAX {
         reasons.push(format!("{behind} committed log entries have not been applied yet"));

@@ -9,6 +9,7 @@ use axum::http::header;
 use axum::response::IntoResponse;
 
 use brigade_kitchen::Kitchen;
+use brigade_replica::Stage;
 
 use crate::headline::{Headline, Level};
 use crate::http::state::Api;
@@ -33,6 +34,15 @@ pub async fn metrics(State(api): State<Api>) -> impl IntoResponse {
     page.gauge("brigade_under_control", help, is_under_control(&api).await.into());
     let is_suspect = api.node().clock_warning().is_some();
     page.gauge("brigade_clock_suspect", "1 if this replica's wall clock may be wrong.", is_suspect.into());
+    let stages = [Stage::Proposed, Stage::Stored, Stage::Committed, Stage::Applied, Stage::Sent, Stage::Confirmed];
+    let waits =
+        stages.map(|stage| (labels(&[("stage", stage.as_str())]), api.node().measure_wait(stage).as_secs_f64()));
+    page.add(
+        "brigade_work_wait_seconds",
+        "gauge",
+        "Time for which this replica's oldest work has waited, by stage.",
+        waits,
+    );
     if let Some(more) = &api.sources().more_metrics {
         page.0.push_str(&more());
     }

@@ -13,6 +13,7 @@ use axum::body::Bytes;
 use tokio::sync::{Semaphore, mpsc, watch};
 use tokio_util::sync::CancellationToken;
 
+use brigade_net::task::{Task, with_clone};
 use brigade_net::tls::Dialer;
 use brigade_replica::RaftNode;
 
@@ -135,8 +136,8 @@ impl Api {
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             shares: brigade_web::shares::Shares::new(shares::SHARE_MAX),
         }));
-        tokio::spawn(observation::keep_observing(Arc::downgrade(&api.0)));
-        tokio::spawn(neighbours::keep_asking(Arc::downgrade(&api.0)));
+        Task::restartable("headline", with_clone(Arc::downgrade(&api.0), observation::keep_observing)).spawn();
+        Task::restartable("neighbours", with_clone(Arc::downgrade(&api.0), neighbours::keep_asking)).spawn();
         api
     }
 

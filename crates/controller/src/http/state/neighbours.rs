@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use axum::http::HeaderName;
 use futures::future::join_all;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 use brigade_kitchen::NodeId;
 use brigade_replica::{Peer, Sideline};
@@ -36,7 +36,7 @@ pub(super) async fn keep_asking(inner: Weak<Inner>) {
         let elsewhere = if is_due { ask_all(&api).await } else { Elsewhere::Unknown };
         *api.0.elsewhere.lock() = elsewhere;
         drop(api);
-        sleep(ASK_EVERY).await;
+        brigade_net::task::pause(ASK_EVERY).await;
     }
 }
 

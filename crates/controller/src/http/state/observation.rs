@@ -18,9 +18,9 @@ const SILENCE_MS: u64 = 1_000;
 pub fn observe(api: &Api, is_cut_off: bool) -> ReplicaFacts {
     let backend_problem = api.sources().leader.borrow().backend_problem;
     let cloned_nodes = api.sources().leader.borrow().cloned_nodes.clone();
-    let (control, since) = api.sources().leader.borrow().read_control();
+    let evidence = api.sources().leader.borrow().read_evidence();
     let mut observer = api.0.observer.lock();
-    observer.note_control(control, since);
+    observer.note_evidence(evidence);
     ReplicaFacts { cloned_nodes, ..observer.observe(api.node(), backend_problem, is_cut_off) }
 }
 
@@ -35,7 +35,7 @@ pub(super) async fn keep_observing(inner: Weak<Inner>) {
     while let Some(api) = inner.upgrade().map(Api).filter(|api| !api.sources().stop.is_cancelled()) {
         observe(&api, cut_off(&api).await.is_some());
         drop(api);
-        tokio::time::sleep(OBSERVE_EVERY).await;
+        brigade_net::task::pause(OBSERVE_EVERY).await;
     }
 }
 
@@ -58,7 +58,7 @@ pub async fn cut_off(api: &Api) -> Option<String> {
     if status.leader.is_none() {
         return Some("no leader is known: check that a majority of the replicas is running and connected".to_owned());
     }
-    let lease_ms = 2 * node.options().election_max_ms;
+    let lease_ms = 2 * node.measure_election_timeout().as_millis() as u64;
     // Check how long the leader has been silent. Followers keep reporting a failed leader as the current one until a majority elects
     // another.
     let silence_ms = node.silence().await.map_or(0, |silence| silence.as_millis() as u64);

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::watch;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
 use brigade_kitchen::Millis;
 use brigade_net::clock::boottime_ms;
+use brigade_net::task::pause;
 use brigade_net::tls::{Dialer, PeerHttp};
 use brigade_protocol::recall::Recall;
 use brigade_replica::RaftNode;
@@ -36,7 +37,7 @@ pub async fn follow(
     let (is_configured, wait_ms) = (configured.is_some(), configured.unwrap_or_else(BackendConfig::poll).wait_ms);
     let mut in_charge_since = boottime_ms();
     loop {
-        sleep(CHECK_EVERY).await;
+        pause(CHECK_EVERY).await;
         if !is_configured && node.with_kitchen(|kitchen| kitchen.enrolment().backend().is_none()) {
             status.send_if_modified(|status| status.backend.take().is_some() | status.backend_problem.take().is_some());
             in_charge_since = boottime_ms();

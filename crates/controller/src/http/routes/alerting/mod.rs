@@ -36,7 +36,7 @@ pub(in crate::http) async fn follow(api: Api, upkeep: Arc<Upkeep>) {
     let mut alerting = Alerting::new(api.clone(), upkeep, outbox);
     let checking = async {
         loop {
-            tokio::time::sleep(CHECK_INTERVAL).await;
+            brigade_net::task::pause(CHECK_INTERVAL).await;
             alerting.check().await;
         }
     };

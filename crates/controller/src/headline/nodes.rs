@@ -1,0 +1,45 @@
+//! Names the nodes that don't do their work, and the stage at which it stands still.
+
+use brigade_kitchen::NodeId;
+use brigade_replica::{RaftNode, Stall};
+use brigade_web::Message;
+
+use super::ReplicaFacts;
+
+/// A delay is shown in steps of this size, so that the headline does not change with every measurement.
+const DELAY_STEP_MS: u64 = 100;
+
+/// Returns true if work stands still on so many voters that the others are no majority. A replica that is cut off can't count on a silent
+/// voter being down.
+pub(super) fn is_halted(node: &RaftNode, stalls: &[Stall], missing: &[NodeId], is_cut_off: bool) -> bool {
+    let voters = node.status().voters;
+    let is_stalled = |id: &NodeId| !missing.contains(id) && stalls.iter().any(|it| it.node == *id && !it.is_over);
+    let is_down = |id: &&NodeId| is_stalled(id) || (missing.contains(id) && !is_cut_off);
+    voters.keys().any(is_stalled) && 2 * voters.keys().filter(is_down).count() >= voters.len()
+}
+
+impl ReplicaFacts {
+    pub(super) fn is_any_node_down(&self) -> bool {
+        self.is_member_missing || self.stalls.iter().any(|stall| !stall.is_over)
+    }
+
+    /// Returns one sentence for each node whose work stands still, or did a moment ago.
+    pub(crate) fn describe_stalls(&self) -> impl Iterator<Item = Message> {
+        let describe = |stall: &Stall| {
+            let key = if stall.is_over { "headline.faltered" } else { "headline.stalled" };
+            Message::new(key).with("node", stall.node).with("stage", &stall.place)
+        };
+        self.stalls.iter().map(describe)
+    }
+
+    /// Like `describe_stalls`, and also names the nodes that don't answer, and a delay between the nodes.
+    pub(super) fn describe_nodes(&self) -> impl Iterator<Item = Message> {
+        let silent = self.missing_members.iter().filter(|id| self.stalls.iter().all(|stall| stall.node != **id));
+        let silent = silent.map(|id| Message::new("headline.no_answer").with("node", id));
+        self.describe_stalls().chain(silent).chain(self.describe_delay())
+    }
+
+    pub(super) fn describe_delay(&self) -> Option<Message> {
+        self.delay_ms.map(|ms| Message::new("headline.delay").with("ms", ms.next_multiple_of(DELAY_STEP_MS)))
+    }
+}
