@@ -1,6 +1,10 @@
 //! Tests failovers between controllers that are slow, but not dead.
 
+use std::process::Command;
+use std::time::Duration;
+
 use brigade_check_history::{Answer, Ask, Need};
+use brigade_testkit::process::Process;
 
 use reqwest::Method;
 use serde_json::json;
@@ -52,4 +56,31 @@ fn starved_leader_hands_over() {
         kitchen.wait_until("another node is in charge", |k| k.in_charge().is_some_and(|node| node != leader));
     });
     kitchen.finish_and_verify(&[Need::Failover]);
+}
+
+#[test]
+#[ignore = "cooks for half an hour"]
+fn busy_machine_causes_no_restart_and_no_false_alarm() {
+    let minutes: u64 = std::env::var("BUSY_MINUTES").map_or(30, |text| text.parse().unwrap());
+    let mut kitchen = TestKitchen::open(&Plan::default());
+    kitchen.start_guests(2);
+    let busy = [(); 4].map(|()| Process::spawn(Command::new("sh").args(["-c", "while :; do :; done"])));
+    for _ in 0..minutes * 60 {
+        kitchen.run_for(Duration::from_secs(1));
+        for node in 1..=3 {
+            let headline = kitchen.get_from(node, "/v1/headline").body;
+            assert!(headline["level"] == "ok" || headline["level"] == "warning", "node {node}: {headline}");
+        }
+    }
+    drop(busy);
+    for log in [1, 2, 3].map(|node| kitchen.read_log(node)) {
+        assert_eq!(log.lines().find(|line| line.contains("started again")), None);
+        println!(
+            "{} times in charge, {} times down",
+            log.matches("is in charge").count(),
+            log.matches("counts as down").count()
+        );
+    }
+    println!("{} orders", kitchen.accepted());
+    kitchen.finish_and_verify(&[]);
 }

@@ -5,6 +5,7 @@
 mod backend;
 mod input_files;
 mod simulate;
+mod supervision;
 mod tools;
 mod upkeep;
 

@@ -14,7 +14,8 @@ pub fn measure_idle_ms<'a>(history: &'a History, span: &Range<u64>) -> BTreeMap<
     leases.into_iter().map(|(device, times)| (device, measure_longest_gap(times, span))).collect()
 }
 
-fn measure_longest_gap(mut times: Vec<u64>, span: &Range<u64>) -> u64 {
+/// Returns the longest part of `span` that contains none of the times.
+pub fn measure_longest_gap(mut times: Vec<u64>, span: &Range<u64>) -> u64 {
     times.retain(|time| span.contains(time));
     times.extend([span.start, span.end]);
     times.sort_unstable();

@@ -45,7 +45,7 @@ pub use api::Api;
 pub use book::Recorder;
 pub use devices::line_with;
 pub use guests::Guests;
-pub use idle::measure_idle_ms;
+pub use idle::{measure_idle_ms, measure_longest_gap};
 pub use net::{Party, Wiring};
 pub use person::decide_incidents;
 pub use site::{Brokers, KITCHEN, Plan, TOKEN};

@@ -35,6 +35,11 @@ pub const ANSWERS: &str = "answers.txt";
 /// If this environment variable is set, the clients put a node into maintenance.
 pub const MAINTENANCE: &str = "WITH_MAINTENANCE";
 
+/// If this environment variable is set to a number and a recipe, that many orders take the place of the guests.
+pub const RUSH: &str = "WITH_RUSH";
+/// The clients save the list of devices in this file before they exit.
+pub const DEVICE_LIST: &str = "devices.json";
+
 pub const PROBE_PREFIX: &str = "probe-";
 
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
@@ -53,7 +58,13 @@ async fn run_clients() {
         begin_maintenance(&api).await;
     }
     BOXES.into_iter().for_each(|machine| drop(tokio::spawn(watch_headline(api.clone(), machine))));
-    let guests = Guests::start(&Handle::current(), &api, 1);
+    let rush = std::env::var(RUSH).ok();
+    let guests = Guests::start(&Handle::current(), &api, u64::from(rush.is_none()));
+    let (count, recipe) = rush.as_ref().and_then(|rush| rush.split_once(' ')).unwrap_or(("0", ""));
+    let orders = (0..count.parse::<u64>().unwrap()).map(|number| format!("rush-{number}"));
+    for order in orders.clone() {
+        call_until_answered(&api, 1, Ask::Place { order, items: vec![recipe.to_owned()] }).await;
+    }
     std::fs::write(COOKING, "").unwrap();
     let mut probes = JoinSet::new();
     for at_ms in serde_json::from_str::<Vec<u64>>(&wait_for_file(PROBE_TIMES).await).unwrap() {
@@ -61,6 +72,12 @@ async fn run_clients() {
     }
     probes.join_all().await;
     wait_for_file(REPAIRED).await;
+    if rush.is_some() {
+        std::fs::write(DEVICE_LIST, api.get_any("/v1/devices").await.unwrap_or_default().to_string()).unwrap();
+    }
+    for order in orders.rev() {
+        call_until_answered(&api, 1, Ask::Cancel { order }).await;
+    }
     close_kitchen(&api, &guests).await;
     std::fs::write(REPORT, api.get_any("/v1/report").await.unwrap_or_default().to_string()).unwrap();
 }
@@ -95,7 +112,9 @@ async fn watch_headline(api: Arc<Api>, machine: u64) {
         let headline = api.get(machine, "/v1/headline").await.body;
         if let (Some(level), Some(messages)) = (headline["level"].as_str(), headline["messages"].as_array()) {
             let keys = messages.iter().map(|it| it["key"].as_str().unwrap().replace("headline.", "")).collect();
-            let look = Look { machine, span_ms: asked_ms..boottime_ms(), level: level.to_owned(), keys };
+            let findings = messages.iter().filter(|it| it["key"] != "headline.cut_off");
+            let nodes = findings.filter_map(|it| it["values"]["node"].as_str()?.parse().ok()).collect();
+            let look = Look { machine, span_ms: asked_ms..boottime_ms(), level: level.to_owned(), keys, nodes };
             if look.says("no_broker") && std::env::var_os(MAINTENANCE).is_some() {
                 record_other_answers(&api, machine).await;
             }

@@ -97,6 +97,12 @@ fn find_link(site: &Site, faults: &[&Injected], from: u64, to: u64) -> Link {
                 link.loss_pct = link.loss_pct.max(pct);
             }
             Kind::Delay { ms } if [from, to].contains(&fault.machine) => link.delay += Duration::from_millis(ms),
+            Kind::DelayBetweenBoxes { ms } if fault.affects_link(Partners::Boxes, Direction::Out, from, to) => {
+                link.delay += Duration::from_millis(ms);
+            }
+            Kind::LargePacketLoss if fault.affects_link(Partners::Boxes, Direction::Both, from, to) => {
+                link.bytes_max = Some(1_420);
+            }
             _ => {}
         }
     }

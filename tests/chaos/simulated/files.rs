@@ -42,6 +42,11 @@ pub fn name_data_dir(machine: u64) -> String {
     format!("data{machine}")
 }
 
+/// Returns the file through which a box's tasks are broken.
+pub fn name_fault_file(machine: u64) -> String {
+    format!("box{machine}.fault")
+}
+
 /// Returns the timers that `init` and `join` would choose.
 pub fn choose_raft(site: &Site) -> RaftConfig {
     let timers = choose_timers(site.witness_ms.unwrap_or(0) * 5 / 2 + 2, site.sync_us.div_ceil(1_000));
@@ -72,6 +77,7 @@ impl Programs<'_> {
         let mut command = self.prepare(&program(), &format!("node{node}"));
         command.args(["controller", "--config", &format!("node{node}.toml")]);
         command.env("TOKIO_WORKER_THREADS", self.site.worker_threads.to_string());
+        command.env("TASK_FAULT_FILE", name_fault_file(machine));
         command
     }
 
@@ -87,16 +93,19 @@ impl Programs<'_> {
 
     fn describe_kitchen(&self) -> Plan {
         let raft = toml::to_string(&choose_raft(&self.site)).unwrap();
+        let speed = self.find_speed();
         let mut plan = Plan::default();
         plan.kitchen = KITCHEN.to_owned();
         plan.brokers = self.list_brokers();
         plan.access = "mode = 'tokens', admin_token_file = 'admin-token'".to_owned();
-        plan.more = format!("history = {HISTORY:?}\npeers_trust_network = true\n[menu]\nspeed = 40\n[raft]\n{raft}");
+        plan.more =
+            format!("history = {HISTORY:?}\npeers_trust_network = true\n[menu]\nspeed = {speed}\n[raft]\n{raft}");
         plan
     }
 
     pub fn prepare_devices(&self) -> Command {
-        std::fs::write(self.dir.join("line.toml"), line_with(&[])).unwrap();
+        let line = line_with(&[]).replace("speed_pct = 4000", &format!("speed_pct = {}", 100 * self.find_speed()));
+        std::fs::write(self.dir.join("line.toml"), line).unwrap();
         let mut command = self.prepare(&program(), "devices");
         command.args(["device", "--line", "line.toml", "--record", HISTORY]);
         command.args(self.list_brokers().iter().flat_map(|url| ["--broker", url]));
@@ -108,6 +117,7 @@ impl Programs<'_> {
         let mut command = self.prepare(std::env::current_exe().unwrap().to_str().unwrap(), "clients");
         command.args(["--exact", "chaos::simulated::clients::run_clients", "--ignored", "--nocapture"]);
         command.envs(self.site.has_maintenance.then_some((super::clients::MAINTENANCE, "1")));
+        command.envs(self.site.rush.map(|rush| (super::clients::RUSH, format!("{} {}", rush.pizzas, rush.recipe))));
         command
     }
 
@@ -118,6 +128,10 @@ impl Programs<'_> {
         command.args(["ctl", "--api", &apis.join(","), "cluster", "replace", "--yes"]).args(change.split(' '));
         command.env("BRIGADE_TOKEN", TOKEN);
         command
+    }
+
+    fn find_speed(&self) -> u64 {
+        self.site.rush.map_or(40, |rush| rush.speed)
     }
 
     fn list_brokers(&self) -> Vec<String> {

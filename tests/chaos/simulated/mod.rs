@@ -2,10 +2,12 @@
 //!
 //! `make long-failovers` runs many seeds, and `make long-cuts` all partial faults. docs/develop/testing.md says how to repeat one.
 
+mod breakage;
 mod clients;
 mod effects;
 mod files;
 mod liveness;
+mod output;
 mod partial;
 mod run;
 mod scenario;
@@ -22,7 +24,7 @@ use rustix::thread::{CpuSet, sched_getaffinity, sched_getcpu, sched_setaffinity}
 use crate::chaos::harness::program;
 use partial::{Case, Cut, Service};
 use scenario::{Fault, Kind, Scenario, Target};
-use verdict::simulate;
+use verdict::{Outcome, simulate};
 
 /// As many seeds as take about two minutes of one processor.
 const DEFAULT_SEEDS: u64 = 22;
@@ -37,7 +39,9 @@ fn every_failover_ends_in_time() {
     let first = read("FROM").unwrap_or(0);
     let seeds = (first..).step_by(read("STEP").unwrap_or(1) as usize);
     let seeds = seeds.take(read("FAILOVER_SEEDS").unwrap_or(DEFAULT_SEEDS) as usize);
-    sweep("every_failover_ends", seeds.collect(), read("FAILOVER_SEEDS").is_some(), Scenario::draw);
+    sweep("every_failover_ends", seeds.collect(), read("FAILOVER_SEEDS").is_some(), |seed| {
+        play(seed, &Scenario::draw(seed))
+    });
 }
 
 /// The number of a case is also its seed.
@@ -49,7 +53,7 @@ fn every_partial_fault_is_survived_or_reported() {
     let step = read("CUT_STEP").unwrap_or(DEFAULT_CUT_STEP) as usize;
     let seeds = (read("FROM").unwrap_or(0)..cases.len() as u64).step_by(step).collect();
     sweep("every_partial_fault", seeds, read("CUT_STEP").is_some(), |seed| {
-        cases[seed as usize].describe(seed, length_ms)
+        play(seed, &cases[seed as usize].describe(seed, length_ms))
     });
 }
 
@@ -76,8 +80,18 @@ fn read(name: &str) -> Option<u64> {
     std::env::var(name).ok().filter(|text| !text.is_empty()).map(|text| text.parse().unwrap())
 }
 
+/// Returns the outcome, and its row in the table of times.
+fn play(seed: u64, scenario: &Scenario) -> anyhow::Result<(&'static str, Outcome)> {
+    Ok((scenario.goal.map_or("other faults: longest wait", |goal| goal.name), simulate(seed, scenario)?))
+}
+
 /// Runs the seeds, or only `SEED`, and prints their times. `test` is the filter that repeats one.
-fn sweep(test: &str, seeds: Vec<u64>, uses_all_processors: bool, draw: impl Fn(u64) -> Scenario + Sync) {
+fn sweep(
+    test: &str,
+    seeds: Vec<u64>,
+    uses_all_processors: bool,
+    run: impl Fn(u64) -> anyhow::Result<(&'static str, Outcome)> + Sync,
+) {
     let seeds = parking_lot::Mutex::new(read("SEED").map_or(seeds, |seed| vec![seed]).into_iter());
     let has_failed = AtomicBool::new(false);
     let take_seed = || seeds.lock().next().filter(|_| !(read("STOP_EARLY").is_some() && has_failed.load(Relaxed)));
@@ -85,19 +99,14 @@ fn sweep(test: &str, seeds: Vec<u64>, uses_all_processors: bool, draw: impl Fn(u
     let record = |name, ms, seed| waits_ms.lock().entry(name).or_default().push((ms, seed));
     run_on_processors(if uses_all_processors { usize::MAX } else { 1 }, || {
         while let Some(seed) = take_seed() {
-            let scenario = draw(seed);
-            match simulate(seed, &scenario) {
-                Ok(outcome) => {
-                    record(
-                        scenario.goal.map_or("other faults: longest wait", |goal| goal.name),
-                        outcome.waited_ms,
-                        seed,
-                    );
+            match run(seed) {
+                Ok((row, outcome)) => {
+                    record(row, outcome.waited_ms, seed);
                     record("standstill that a headline denied", outcome.denied_ms, seed);
                 }
                 Err(error) => {
                     let command = format!("SEED={seed} cargo heavy --test system {test}");
-                    println!("seed {seed} failed: {error}\nTo repeat it: CHAOS_PROGRAM={} {command}\n", program());
+                    println!("seed {seed} failed: {error:#}\nTo repeat it: CHAOS_PROGRAM={} {command}\n", program());
                     has_failed.store(true, Relaxed);
                 }
             }
@@ -153,16 +162,12 @@ fn starve_all_boxes(seed: u64, in_step: bool, repair_ms: u64) -> bool {
         let charges = outcome.history.replicas().filter(|(_, f)| matches!(f.deed, ReplicaEvent::TookCharge { .. }));
         charges.filter(|(_, fact)| fact.t_ms < until_ms).map(|(_, fact)| fact.replica).collect::<BTreeSet<_>>().len()
     };
-    assert_eq!(count_leaders(outcome.first_repair_ms.unwrap()), 1, "{run}");
+    assert_eq!(count_leaders(outcome.injected[0].span_ms.end), 1, "{run}");
     assert!(count_leaders(u64::MAX) <= 2, "{run}");
     let has_stayed = count_leaders(u64::MAX) == 1;
     for machine in files::BOXES {
         let looks = outcome.looks.iter().filter(|look| look.machine == machine);
-        let warnings: Vec<bool> = looks.map(|look| look.says("slow_control")).collect();
-        println!(
-            "DEBUG {run} {has_stayed} box {machine} {}",
-            warnings.iter().map(|w| if *w { 'W' } else { '.' }).collect::<String>()
-        );
+        let warnings: Vec<bool> = looks.map(|look| look.says("slow_control") || look.says("delay")).collect();
         assert!(warnings.ends_with(&[false]), "{run}: box {machine} still warns");
         assert!(warnings.contains(&true) || !has_stayed, "{run}: box {machine} never warned");
     }

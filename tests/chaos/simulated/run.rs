@@ -10,7 +10,9 @@ use brigade_machines::World;
 
 use super::clients::{COOKING, PROBE_TIMES, REPAIRED};
 use super::effects::{Injected, apply_faults, count_on};
-use super::files::{BOXES, CLIENTS, DEVICES, HISTORY, NEW_NODE, OPERATOR, Programs, locate_machine, name_data_dir};
+use super::files::{
+    BOXES, CLIENTS, DEVICES, HISTORY, NEW_NODE, OPERATOR, Programs, locate_machine, name_data_dir, name_fault_file,
+};
 use super::scenario::{Fault, Kind, Scenario, Target};
 
 /// Interval at which the run looks at files and exits.
@@ -23,6 +25,8 @@ const PROBE_MS: usize = 5_000;
 pub struct Run<'a> {
     pub world: World,
     pub injected: Vec<Injected>,
+    /// The boxes whose program has ended because of a fault.
+    pub exits: BTreeSet<u64>,
     programs: Programs<'a>,
     running: BTreeSet<u64>,
     replacement: Option<Replacement>,
@@ -39,7 +43,14 @@ struct Replacement {
 impl<'a> Run<'a> {
     pub fn new(seed: u64, scenario: &Scenario, dir: &'a Path) -> Result<Self> {
         let (world, programs) = (World::new(seed, dir)?, Programs { dir, site: scenario.site });
-        Ok(Self { world, injected: Vec::new(), programs, running: BTreeSet::new(), replacement: None })
+        Ok(Self {
+            world,
+            injected: Vec::new(),
+            exits: BTreeSet::new(),
+            programs,
+            running: BTreeSet::new(),
+            replacement: None,
+        })
     }
 
     pub fn play(&mut self, faults: &[Fault]) -> Result<()> {
@@ -52,7 +63,9 @@ impl<'a> Run<'a> {
         let changes: BTreeSet<u64> = changes.map(|ms| origin_ms + ms).collect();
         let later = faults.iter().flat_map(|fault| fault.span_ms.clone().skip(PROBE_MS / 2).step_by(PROBE_MS));
         let later = later.map(|ms| origin_ms + ms);
-        let probes: BTreeSet<u64> = changes.iter().copied().chain(later).collect();
+        // At real speed, the probes would take the robots away from the rush.
+        let is_probed = self.programs.site.rush.is_none_or(|rush| rush.speed > 1);
+        let probes: BTreeSet<u64> = changes.iter().copied().chain(later).filter(|_| is_probed).collect();
         std::fs::write(self.programs.dir.join(PROBE_TIMES), serde_json::to_string(&probes)?)?;
         for at_ms in changes {
             self.advance_to(at_ms)?;
@@ -96,7 +109,16 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    fn check_exits(&self) -> Result<()> {
+    fn check_exits(&mut self) -> Result<()> {
+        let may_end = |fault: &&Injected| fault.kind.is_hang() || matches!(fault.kind, Kind::Task { .. });
+        let broken = self.injected.iter().filter(may_end).filter(|fault| fault.span_ms.end > self.now_ms());
+        for machine in broken.map(|fault| fault.machine).collect::<Vec<_>>() {
+            if let Some(status) = self.world.find_exit(locate_machine(machine)) {
+                ensure!(!status.success(), "box {machine} has ended without an error");
+                self.running.remove(&machine);
+                self.exits.insert(machine);
+            }
+        }
         for machine in self.running.iter().copied().chain([DEVICES, CLIENTS]) {
             match self.world.find_exit(locate_machine(machine)) {
                 Some(status) if machine != CLIENTS || !status.success() => {
@@ -153,6 +175,11 @@ impl<'a> Run<'a> {
         let replacement = self.replacement.filter(|replacement| replacement.begins_ms <= now_ms);
         let keeps_down = |kind| stops_process(kind) && (kind != Kind::Replacement || replacement.is_none());
         for machine in BOXES {
+            let order = faults.iter().filter(|f| f.machine == machine).find_map(|fault| match fault.kind {
+                Kind::Task { mishap, name } => Some(format!("{mishap:?} {name}").to_lowercase()),
+                _ => None,
+            });
+            std::fs::write(self.programs.dir.join(name_fault_file(machine)), order.unwrap_or_default())?;
             if !faults.iter().any(|f| f.machine == machine && keeps_down(f.kind)) && self.running.insert(machine) {
                 let command = self.programs.prepare_controller(machine, replacement.map(|r| r.machine));
                 self.world.start(locate_machine(machine), command)?;

@@ -29,6 +29,16 @@ pub struct Site {
     pub turn_us: u64,
     pub worker_threads: u64,
     pub snapshot_every: u64,
+    /// If set, a queue of orders keeps the kitchen busy, instead of a guest.
+    pub rush: Option<Rush>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct Rush {
+    pub pizzas: u64,
+    pub recipe: &'static str,
+    /// Factor by which the devices and the built-in recipes are faster than real ones.
+    pub speed: u64,
 }
 
 #[derive(Clone, Debug)]
@@ -72,6 +82,16 @@ pub enum Kind {
     Delay {
         ms: u64,
     },
+    DelayBetweenBoxes {
+        ms: u64,
+    },
+    /// The box's links to the other boxes lose each packet that is nearly as large as the MTU.
+    LargePacketLoss,
+    /// If the process ends, it is started again when the fault does.
+    Task {
+        mishap: Mishap,
+        name: &'static str,
+    },
     SlowSyncs {
         ms: u64,
     },
@@ -79,6 +99,21 @@ pub enum Kind {
     Drift {
         ppm: i32,
     },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mishap {
+    Panic,
+    /// The task blocks its thread.
+    Block,
+    /// The task waits for ever.
+    Stall,
+}
+
+impl Kind {
+    pub fn is_hang(self) -> bool {
+        matches!(self, Self::HangingSyncs | Self::Task { mishap: Mishap::Block | Mishap::Stall, .. })
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -165,6 +200,7 @@ impl Site {
             turn_us: chance.random_range(100..1_000),
             worker_threads: chance.random_range(1..=2),
             snapshot_every: pick(chance, &[40, 200, 20_000]),
+            rush: None,
         }
     }
 }

@@ -25,6 +25,8 @@ pub struct Look {
     pub level: String,
     /// The keys of the messages, without `headline.`.
     pub keys: Vec<String>,
+    /// The nodes that the messages name as faulty.
+    pub nodes: Vec<u64>,
 }
 
 impl Look {

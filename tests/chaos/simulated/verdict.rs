@@ -1,18 +1,23 @@
 //! Runs a scenario in a directory of its own, and judges it.
 
+use std::collections::BTreeSet;
+
 use anyhow::{Result, bail, ensure};
 use brigade_check_history::{History, judge};
 
-use super::clients::{ANSWERS, HEADLINES, REPORT};
-use super::files::{BOXES, choose_raft};
+use super::clients::{ANSWERS, DEVICE_LIST, HEADLINES, REPORT};
+use super::effects::Injected;
+use super::files::{BOXES, choose_raft, name_fault_file};
 use super::liveness::{check_service, measure_failover_ms};
 use super::partial::Service;
 use super::run::Run;
-use super::scenario::Scenario;
+use super::scenario::{Kind, Scenario};
 use super::truth::{Look, check_headlines, check_report};
 
 /// Longest wait of a device or a client while at most one box is faulty, with the default timers.
 const SERVICE_MS_MAX: u64 = 5_000;
+/// The same if one of its tasks hangs.
+const HANG_MS_MAX: u64 = 10_000;
 const DEFAULT_ELECTION_MS: u64 = 300;
 
 /// The records of a run that has passed.
@@ -25,8 +30,13 @@ pub struct Outcome {
     pub trace: u64,
     /// The failover time if the scenario has a goal, and otherwise the longest wait.
     pub waited_ms: u64,
-    /// When the first fault was repaired, in the time of the history.
-    pub first_repair_ms: Option<u64>,
+    pub injected: Vec<Injected>,
+    /// The boxes whose program has ended because of a fault.
+    pub exits: BTreeSet<u64>,
+    /// Each box's list of its tasks.
+    pub tasks: [String; 3],
+    /// The response to `/v1/devices` at the end of a rush.
+    pub devices: serde_json::Value,
 }
 
 /// Keeps the directory if the run fails, or if `CHAOS_KEEP` is set.
@@ -45,7 +55,9 @@ pub fn simulate(seed: u64, scenario: &Scenario) -> Result<Outcome> {
 
 fn judge_run(run: &mut Run, scenario: &Scenario) -> Result<Outcome> {
     let slower_ms = 3 * (choose_raft(&scenario.site).election_max_ms - DEFAULT_ELECTION_MS);
-    let limit_ms = (SERVICE_MS_MAX + slower_ms).max(scenario.goal.map_or(0, |goal| goal.limit_ms));
+    let has_hang = scenario.faults.iter().any(|fault| fault.kind.is_hang() && fault.kind != Kind::HangingSyncs);
+    let limit_ms = (if has_hang { HANG_MS_MAX } else { SERVICE_MS_MAX } + slower_ms)
+        .max(scenario.goal.map_or(0, |goal| goal.limit_ms));
     let repaired_ms = run.injected.iter().map(|fault| fault.span_ms.end).max().unwrap_or(0);
     if !is_every_device_answered(&run.read_history()?, repaired_ms) {
         run.advance_to(repaired_ms + limit_ms + 1)?;
@@ -57,7 +69,9 @@ fn judge_run(run: &mut Run, scenario: &Scenario) -> Result<Outcome> {
     let mut faults = run.injected.clone();
     if has_controller {
         let burnt = history.devices().find(|(_, fact)| fact.event == "burnt");
-        ensure!(burnt.is_none(), "a pizza has burnt: {burnt:?}");
+        let outlasts_window =
+            faults.iter().any(|it| it.kind == Kind::Pause && it.span_ms.end - it.span_ms.start > 20_000);
+        ensure!(burnt.is_none() || outlasts_window, "a pizza has burnt: {burnt:?}");
     } else {
         // Only the time after the repair counts.
         faults.iter_mut().for_each(|fault| fault.span_ms.start = fault.span_ms.end);
@@ -77,8 +91,12 @@ fn judge_run(run: &mut Run, scenario: &Scenario) -> Result<Outcome> {
         waited_ms = measure_failover_ms(&history, fault)?;
         ensure!(waited_ms <= goal.limit_ms, "{}: the failover took {waited_ms} ms", goal.name);
     }
-    let first_repair_ms = run.injected.iter().map(|fault| fault.span_ms.end).min();
-    Ok(Outcome { history, looks, denied_ms, trace: run.world.digest_trace(), waited_ms, first_repair_ms })
+    let tasks =
+        BOXES.map(|machine| run.read_file(&name_fault_file(machine).replace("fault", "tasks")).unwrap_or_default());
+    let devices = run.read_file(DEVICE_LIST).map_or(Ok(serde_json::Value::Null), |text| serde_json::from_str(&text))?;
+    let trace = run.world.digest_trace();
+    let injected = run.injected.clone();
+    Ok(Outcome { history, looks, denied_ms, trace, waited_ms, injected, exits: run.exits.clone(), tasks, devices })
 }
 
 fn is_every_device_answered(history: &History, since_ms: u64) -> bool {

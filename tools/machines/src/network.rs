@@ -20,6 +20,8 @@ pub struct Link {
     pub loss_pct: u32,
     /// A service whose packets are stopped.
     pub firewall: Option<(Port, Barrier)>,
+    /// Larger packets are lost, as with a wrong MTU.
+    pub bytes_max: Option<usize>,
 }
 
 #[derive(Default)]
@@ -44,7 +46,7 @@ impl Network {
         if let Some((_, barrier)) = link.firewall.filter(|(port, _)| port.matches(&packet)) {
             let reset = packet.build_reset().filter(|_| barrier == Barrier::Refusal);
             self.in_flight.extend(reset.map(|reset| ((now + link.delay, self.sent), reset)));
-        } else if !chance.random_ratio(link.loss_pct, 100) {
+        } else if !chance.random_ratio(link.loss_pct, 100) && link.bytes_max.is_none_or(|max| packet.0.len() <= max) {
             *arrives_at = (now + link.delay * chance.random_range(100..=150) / 100).max(*arrives_at);
             self.in_flight.insert((*arrives_at, self.sent), packet);
         }
