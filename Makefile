@@ -28,7 +28,7 @@ INSTALL_TEST := $(ISOLATED) python3 -B tests/install/run.py $(TARGET)/debug/brig
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test test-all test-heavy verify fix build docs release deps \
-	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-failures long-failovers long-cuts long-breakage long-slowness long-week long-restores long-chaos long-fleet long-replica long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
+	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-failures long-failovers long-cuts long-breakage long-slowness long-busy long-week long-restores long-chaos long-fleet long-replica long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
 	bench bench-instructions bench-schedule bench-system bench-faults bench-witness bench-archive bench-outages bench-report bench-page \
 	release-build image deb deb-arm64 compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros example-micropython example-mujoco demo-mujoco film-mujoco mujoco-deps film
@@ -116,8 +116,11 @@ long-cuts: release-build ## Cut each service between each pair of simulated mach
 long-breakage: deps ## Make each task of a node panic and hang, on simulated machines: STEP=1 FROM=0
 	BREAK_STEP=$(or $(STEP),1) $(TEST) --test system -- --nocapture every_broken_task
 
-long-slowness: deps ## Cook on slow simulated nodes at real speed, and for half an hour beside four busy processes
-	$(TEST) --test system -- --nocapture --test-threads 1 --ignored slow_nodes_keep busy_machine_causes
+long-slowness: deps ## Cook on slow simulated nodes at real speed
+	$(TEST) --test system -- --nocapture --ignored slow_nodes_keep
+
+long-busy: deps ## Cook beside four busy processes, without a restart or an alarm: BUSY_MINUTES=30
+	$(TEST) --test system -- --nocapture --ignored busy_machine_causes
 
 long-week: deps ## Run a chain of six kitchens for a week in virtual time: SEED=17
 	WEEK_SEED=$(SEED) $(TEST) --quiet --test week -- --nocapture every_order_of_a_week

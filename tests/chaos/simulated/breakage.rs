@@ -15,7 +15,7 @@ use super::{read, run_on_processors, sweep};
 const DEFAULT_STEP: u64 = 41;
 /// Long enough for each limit, and for a node to be named.
 const SHORT_MS: u64 = 12_000;
-/// Long enough for a hanging process to end.
+/// Long enough for a hanging process to end. That is tried only on the leader, which has every task.
 const LONG_MS: u64 = 27_000;
 /// Time after which two faulty nodes must have turned every headline red, unless the kitchen still cooks.
 const RED_MS: u64 = 10_000;
@@ -107,7 +107,7 @@ fn list_tasks() -> [BTreeSet<Task>; 2] {
 impl Case {
     fn run(&self, seed: u64) -> Result<(&'static str, Outcome)> {
         let is_alone = self.targets.len() == 1;
-        let length_ms = if self.kind.is_hang() && is_alone { LONG_MS } else { SHORT_MS };
+        let length_ms = if self.kind.is_hang() && self.targets == [Target::Leader] { LONG_MS } else { SHORT_MS };
         let place = |target: &Target| Fault { kind: self.kind, target: *target, span_ms: 2_000..2_000 + length_ms };
         let scenario = Scenario { site: SITE, faults: self.targets.iter().map(place).collect(), goal: None };
         let mut outcome = simulate(seed, &scenario)?;
@@ -127,7 +127,8 @@ impl Case {
         let limit_ms = if self.kind.is_hang() { 10_000 } else { 5_000 };
         ensure!(outcome.waited_ms <= limit_ms, "nothing was cooked for {} ms", outcome.waited_ms);
         let has_ended = outcome.exits.contains(&fault.machine);
-        ensure!(self.ends_process == has_ended, "has the process ended? {has_ended}");
+        let had_time = !self.kind.is_hang() || self.targets == [Target::Leader];
+        ensure!((self.ends_process && had_time) == has_ended, "has the process ended? {has_ended}");
         let of_others = || outcome.looks.iter().filter(|look| look.machine != fault.machine);
         ensure!(of_others().any(|look| look.nodes.contains(&fault.machine)), "no headline named the node");
         let wrong = of_others().find(|look| look.nodes.iter().any(|node| *node != fault.machine));

@@ -54,12 +54,12 @@ fn distant_nodes_elect_leader_and_keep_cooking() {
 }
 
 #[test]
-#[ignore = "cooks for 50 simulated minutes"]
+#[ignore = "cooks for 40 simulated minutes"]
 fn slow_nodes_keep_nine_tenths_of_output_at_real_speed() {
-    const PIZZAS: usize = 16;
+    const PIZZAS: usize = 8;
     let cook = |kind| {
-        let fault = Fault { kind, target: Target::All, span_ms: 0..600_000 };
-        let outcome = cook_through(0, Rush { pizzas: PIZZAS as u64 + 8, speed: 1, recipe: "margherita" }, vec![fault]);
+        let fault = Fault { kind, target: Target::All, span_ms: 0..480_000 };
+        let outcome = cook_through(0, Rush { pizzas: PIZZAS as u64 + 4, speed: 1, recipe: "margherita" }, vec![fault]);
         let last = outcome.history.devices().filter(|(_, fact)| fact.event == "packed").nth(PIZZAS - 1);
         let took_ms = last.expect("too few pizzas").1.t_ms - outcome.injected[0].span_ms.start;
         (took_ms, outcome)

@@ -26,7 +26,7 @@ pub enum Control {
     Silent,
 }
 
-/// What this node has concluded from the devices' messages and from the pizzas.
+/// This node's conclusions from the devices' messages and from the pizzas.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Evidence {
     pub control: Control,

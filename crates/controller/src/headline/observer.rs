@@ -60,7 +60,7 @@ pub struct ReplicaFacts {
     pub node_in_maintenance: Option<NodeId>,
     pub missing_members: Vec<NodeId>,
     pub stalls: Vec<Stall>,
-    /// True if work stands still on so many nodes that no majority is left.
+    /// True if work stands still on a node, and the working ones are no majority.
     pub is_halted: bool,
     /// The time that a majority needs to answer, if it has been too long for a while.
     pub delay_ms: Option<Millis>,

@@ -51,7 +51,8 @@ pub(crate) async fn follow(
         let now = boottime_ms();
         let tenure = {
             let status = status.borrow();
-            status.in_charge.then_some(status.tenures)
+            // A leader task that hangs never says that its tenure has ended.
+            (status.in_charge && node.is_leading()).then_some(status.tenures)
         };
         evidence.note_tenure(tenure, now);
         evidence.note_devices(node.with_kitchen(find_quickest_heartbeat_ms), now);

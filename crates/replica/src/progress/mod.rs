@@ -26,7 +26,7 @@ const DEFAULT_ELECTION_MAX: Duration = Duration::from_millis(300);
 /// Time for which a node reports that it has given way.
 const NEWS: Duration = Duration::from_secs(60);
 
-/// What the waiting work has yet to become.
+/// The next state of the waiting work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Stage {
