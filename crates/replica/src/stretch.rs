@@ -18,8 +18,8 @@ use crate::options::Options;
 
 /// A leader sends one heartbeat at a time, so its latest answered one is up to two round trips old. The third is the reserve.
 const ROUND_TRIPS: u32 = 3;
-/// With the default timers, this covers round trips of 800 ms.
-const FACTOR_MAX: u32 = 8;
+/// With the default timers, this covers round trips of a second. After longer ones, a start lease would expire on its way.
+const FACTOR_MAX: u32 = 10;
 
 static FACTOR: AtomicU32 = AtomicU32::new(1);
 /// Durations up to the heartbeat interval are not stretched, so that a slow leader is heard as often as it can be.
@@ -35,6 +35,11 @@ pub(crate) fn stretch(duration: Duration) -> Duration {
 pub(crate) fn adapt_to(round_trip: Duration, options: &Options) {
     HEARTBEAT_MS.store(options.heartbeat_ms, Relaxed);
     FACTOR.store(choose_factor(round_trip, Duration::from_millis(options.election_max_ms)), Relaxed);
+}
+
+/// Returns true if even the largest factor does not cover this round trip.
+pub(crate) fn exceeds_limit(round_trip: Duration, options: &Options) -> bool {
+    round_trip * ROUND_TRIPS > Duration::from_millis(options.election_max_ms) * FACTOR_MAX
 }
 
 fn choose_factor(round_trip: Duration, election_max: Duration) -> u32 {

@@ -65,6 +65,17 @@ fn leader_that_loses_large_packets_or_its_disk_gives_way() {
     });
 }
 
+#[test]
+fn idle_kitchen_finds_hanging_disk_by_itself() {
+    // At real speed, the clients place no orders of their own.
+    let site = Site { rush: Some(Rush { pizzas: 0, speed: 1, recipe: "quick" }), ..SITE };
+    let faults = vec![Fault { kind: Kind::HangingSyncs, target: Target::Follower(1), span_ms: 5_000..70_000 }];
+    run_on_processors(1, || {
+        let outcome = simulate(0, &Scenario { site, faults: faults.clone(), goal: None }).unwrap();
+        assert!(outcome.looks.iter().any(|look| look.nodes == [outcome.injected[0].machine]));
+    });
+}
+
 fn list_cases() -> Vec<Case> {
     let [of_follower, of_leader] = list_tasks();
     let roles: [(&[Target], _); 3] = [

@@ -17,6 +17,8 @@ const SLOW_NODES: [Kind; 4] = [
     Kind::Stutter { run_ms: 30, pause_ms: 170, in_step: false },
 ];
 
+const QUICK_RUSH: Rush = Rush { pizzas: 30, speed: 40, recipe: "quick" };
+
 /// Returns the times at which a device began a task.
 pub fn list_starts(history: &History) -> Vec<u64> {
     history.devices().filter(|(_, fact)| fact.event == "started").map(|(_, fact)| fact.t_ms).collect()
@@ -30,6 +32,18 @@ pub fn measure_longest_pause_ms(history: &History, span: &Range<u64>) -> u64 {
 fn cook_through(seed: u64, rush: Rush, faults: Vec<Fault>) -> Outcome {
     let site = Site { rush: Some(rush), snapshot_every: 20_000, ..Scenario::draw(seed).site };
     simulate(seed, &Scenario { site, faults, goal: None }).unwrap()
+}
+
+/// Returns a fault without any effect, which makes the run last longer.
+fn keep_cooking_after(fault: &Fault) -> Fault {
+    let span_ms = fault.span_ms.end + 8_000..fault.span_ms.end + 8_500;
+    Fault { kind: Kind::Drift { ppm: 0 }, target: Target::All, span_ms }
+}
+
+fn assert_no_device_is_blamed(outcome: &Outcome) {
+    let devices = outcome.devices["items"].as_array().expect("the devices were read");
+    let blamed: Vec<_> = devices.iter().filter(|it| it["failures_total"] != 0).map(|it| &it["id"]).collect();
+    assert!(!devices.is_empty() && blamed.is_empty(), "{blamed:?}");
 }
 
 fn assert_each_box_warns(outcome: &Outcome, kind: Kind) {
@@ -46,10 +60,24 @@ fn distant_nodes_elect_leader_and_keep_cooking() {
         let kind = Kind::DelayBetweenBoxes { ms: 160 };
         let delay = Fault { kind, target: Target::All, span_ms: 0..40_000 };
         let kill = Fault { kind: Kind::Kill, target: Target::Leader, span_ms: 20_000..39_000 };
-        let outcome = cook_through(0, Rush { pizzas: 30, speed: 40, recipe: "quick" }, vec![delay, kill]);
+        let outcome = cook_through(0, QUICK_RUSH, vec![delay, kill]);
         let pause_ms = measure_longest_pause_ms(&outcome.history, &outcome.injected[0].span_ms);
         assert!(pause_ms <= 10_000, "nothing was cooked for {pause_ms} ms");
         assert_each_box_warns(&outcome, kind);
+    });
+}
+
+#[test]
+fn delay_beyond_limit_is_red_and_counts_against_no_device() {
+    run_on_processors(1, || {
+        let delay = Fault { kind: Kind::DelayBetweenBoxes { ms: 560 }, target: Target::All, span_ms: 0..40_000 };
+        let outcome = cook_through(0, QUICK_RUSH, vec![delay.clone(), keep_cooking_after(&delay)]);
+        let Range { start, end } = outcome.injected[0].span_ms;
+        let late: Vec<_> =
+            outcome.looks.iter().filter(|it| it.span_ms.start > start + 20_000 && it.span_ms.end < end).collect();
+        assert!(!late.is_empty() && late.iter().all(|look| look.level == "alarm" && look.says("delay")), "{late:?}");
+        assert!(list_starts(&outcome.history).iter().any(|at| *at > end), "the kitchen did not cook again");
+        assert_no_device_is_blamed(&outcome);
     });
 }
 
@@ -82,13 +110,12 @@ fn freeze_of_all_nodes_counts_against_no_device() {
         for (seed, length_ms) in (0..).zip([5_000, 30_000, 30_000, 30_000, 120_000]) {
             let begins_ms = 3_000 + seed * 330;
             let fault = Fault { kind: Kind::Pause, target: Target::All, span_ms: begins_ms..begins_ms + length_ms };
-            // A fault without any effect keeps the kitchen cooking for a while.
-            let later = fault.span_ms.end + 8_000..fault.span_ms.end + 8_500;
-            let later = Fault { kind: Kind::Drift { ppm: 0 }, target: Target::All, span_ms: later };
-            let outcome = cook_through(seed, Rush { pizzas: 20, speed: 40, recipe: "quick" }, vec![fault, later]);
-            let devices = outcome.devices["items"].as_array().expect("the devices were read");
-            let blamed: Vec<_> = devices.iter().filter(|it| it["failures_total"] != 0).map(|it| &it["id"]).collect();
-            assert!(!devices.is_empty() && blamed.is_empty(), "seed {seed}, {length_ms} ms: {blamed:?}");
+            println!("seed {seed}, {length_ms} ms");
+            assert_no_device_is_blamed(&cook_through(
+                seed,
+                QUICK_RUSH,
+                vec![fault.clone(), keep_cooking_after(&fault)],
+            ));
         }
     });
 }

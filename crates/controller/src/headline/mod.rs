@@ -264,7 +264,8 @@ impl Facts {
     }
 
     fn into_headline(self) -> Headline {
-        let interruption = self.find_interruption().map(|message| (Level::Warning, vec![message]));
+        let explain = |message| [message].into_iter().chain(self.replica.describe_stalls()).collect();
+        let interruption = self.find_interruption().map(|message| (Level::Warning, explain(message)));
         let alarm = || self.find_alarm().map(|messages| (Level::Alarm, messages));
         let warning = || self.find_warning().map(|messages| (Level::Warning, messages));
         let found = interruption.or_else(alarm).or_else(warning);

@@ -94,6 +94,7 @@ impl Observer {
         let outdated = list_outdated_members(node);
         let are_rules_held = self.old_rules.update(!outdated.is_empty() && !is_cut_off, now).exceeds(OLD_RULES_MS, now);
         let stalls = node.list_stalls();
+        let is_commit_failing = node.is_commit_failing();
         let missing_members = node.list_missing_members();
         let delay_ms = node.find_delay().map(|delay| delay.as_millis() as u64);
         let is_delayed = self.delayed.update(delay_ms.is_some(), now).exceeds(DELAYED_MS, now);
@@ -110,10 +111,10 @@ impl Observer {
             outdated_members: if are_rules_held { outdated } else { Vec::new() },
             backend_problem,
             cloned_nodes: Vec::new(),
-            is_halted: nodes::is_halted(node, &stalls, &missing_members, is_cut_off),
+            is_halted: is_commit_failing || nodes::is_halted(node, &stalls, &missing_members, is_cut_off),
             missing_members,
             stalls,
-            delay_ms: delay_ms.filter(|_| is_delayed),
+            delay_ms: delay_ms.filter(|_| is_delayed || node.is_too_slow()),
             is_cooking_stuck: self.is_cooking_stuck,
         };
         let is_controlled = node.with_kitchen(|k| facts.has_controller(k) && !k.are_devices_silent());
@@ -121,7 +122,8 @@ impl Observer {
         // The devices' own word outweighs this replica's state, which may be behind. But leases alone cook nothing.
         let is_refuted =
             self.control == Control::Obeyed && !is_cut_off && !facts.is_halted && !node.kitchen().cluster().has_yielded;
-        ReplicaFacts { is_control_lost: onset.exceeds(outage_ms, now) && !is_refuted, ..facts }
+        // Two leaders need longer than `outage_ms` to fail.
+        ReplicaFacts { is_control_lost: is_commit_failing || (onset.exceeds(outage_ms, now) && !is_refuted), ..facts }
     }
 
     /// Returns true if this replica has no contact with a majority in `term`. Raft keeps naming the last leader of such a term.

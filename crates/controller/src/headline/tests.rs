@@ -84,6 +84,16 @@ fn headline_level_is_not_ok_if_there_is_any_problem() {
 }
 
 #[test]
+fn last_resort_is_red_and_gives_way_to_known_cause() {
+    let mut facts = dinner();
+    facts.replica.is_cooking_stuck = true;
+    let text = "Orders are waiting, but no pizza is moving on. Look at the robots and ovens, and tell a technician.";
+    assert_headline(&facts, Level::Alarm, text);
+    facts.stalled = vec![Action::Finish];
+    assert_headline(&facts, Level::Alarm, "The kitchen can't cook: no robot can pack pizzas.");
+}
+
+#[test]
 fn closed_kitchen_ignores_devices_that_are_off_but_no_other_problem() {
     let (stalled, devices_out) = (STAGES.to_vec(), vec!["robot1".to_owned()]);
     let mut facts = Facts { has_controller: true, are_devices_silent: true, stalled, devices_out, ..Facts::default() };

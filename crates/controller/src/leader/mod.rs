@@ -145,6 +145,11 @@ pub async fn run(
             never = keep_turning() => never,
             led = leading.wait_for(|_| node.is_leading() && node.sideline().is_none()) => if led.is_err() { break },
         }
+        // Leases would expire on their way, and the devices would be blamed for starting nothing.
+        if node.is_too_slow() {
+            let _ = tokio::time::timeout(RETRY, recorder.listen(&mut connections)).await;
+            continue;
+        }
         let (replica, heartbeats, tenure_status) = (node.clone(), recorder.clone(), status.clone());
         let mut tenure =
             match Tenure::take_charge(connections.links.options(), replica, heartbeats, tenure_status, connections)

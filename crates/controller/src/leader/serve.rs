@@ -327,6 +327,9 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
         if shared.node.sideline().is_some() {
             return EndOfTenure::Maintenance;
         }
+        if shared.node.is_too_slow() {
+            return EndOfTenure::Broken;
+        }
         let mono = boottime_ms();
         // A handover must not rest on old reports.
         let is_troubled = shared.links.subscribed_at().is_none()

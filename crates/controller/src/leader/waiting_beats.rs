@@ -57,7 +57,7 @@ mod tests {
     fn heartbeat_waits_for_confirmation_and_is_not_displaced_by_next() {
         let mut waiting = WaitingBeats::default();
         for arrived_at in [100, 200, 300] {
-            let heartbeat = serde_json::from_str(r#"{"boot":1,"seq":1,"up_ms":0,"rev":0}"#).unwrap();
+            let heartbeat = Heartbeat { boot: 1, seq: 1, rev: 0, up_ms: 0 };
             waiting.add("oven1".parse().unwrap(), Beat { link: 0, heartbeat, arrived_at });
         }
         let mut take = |until| waiting.take_covered(until).first().map(|(_, beat)| beat.arrived_at);

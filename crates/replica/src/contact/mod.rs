@@ -26,6 +26,7 @@ use brigade_kitchen::NodeId;
 use brigade_net::clock::{boottime_ms, wall_ms};
 use brigade_net::task::{self, Task};
 
+use super::membership::quorum::response_limit;
 use super::node::{Inner, RaftNode};
 use super::progress::Stall;
 use super::stretch;
@@ -40,6 +41,9 @@ use wall_clock::WallClock;
 
 /// Delay between rounds of greetings.
 const ROUND_PAUSE: Duration = Duration::from_secs(1);
+
+/// Timeout for a greeting while no majority answers. A delay beyond the usual timeout could otherwise never be measured.
+const PATIENT_LIMIT: Duration = Duration::from_secs(3);
 
 /// How long a member must be unreachable before it is considered missing, so that a quick restart does not trigger a warning.
 const MISSING_MS: u64 = 5_000;
@@ -141,7 +145,7 @@ impl RaftNode {
     pub(crate) async fn ask_unknown_clocks(&self) {
         let is_unknown = |node: &NodeId| *node != self.node_id() && !self.contacts().peer_clocks.lock().knows(*node);
         let unknown: Vec<_> = self.peers().into_iter().filter(|(node, _)| is_unknown(node)).collect();
-        join_all(unknown.iter().map(|(node, recorded)| self.find_member(*node, recorded))).await;
+        join_all(unknown.iter().map(|(node, recorded)| self.find_member(*node, recorded, Duration::ZERO))).await;
     }
 
     /// Returns true if another member has not responded to this replica for a few seconds.
@@ -161,6 +165,11 @@ impl RaftNode {
         Some(self.contacts().round_trips.lock().to_majority).filter(|_| is_stretched)
     }
 
+    /// Returns true if a majority takes so long to answer that this node could not control the devices.
+    pub fn is_too_slow(&self) -> bool {
+        stretch::exceeds_limit(self.contacts().round_trips.lock().to_majority, self.options())
+    }
+
     pub(crate) fn answer_greeting(&self, from: NodeId, greeting: Greeting) -> Greeting {
         if from != self.node_id() && self.is_member(from) {
             self.contacts().mutes.lock().remove(&from);
@@ -173,14 +182,17 @@ impl RaftNode {
 
     /// Greets a member at one address. Returns None if the member responds, but its release does not support greetings.
     pub(crate) async fn greet(&self, node: NodeId, at: &Peer) -> Result<Option<Greeting>, String> {
-        let limit = crate::membership::quorum::response_limit(self.options());
+        self.greet_within(response_limit(self.options()), node, at).await
+    }
+
+    async fn greet_within(&self, limit: Duration, node: NodeId, at: &Peer) -> Result<Option<Greeting>, String> {
         let response = self.network().greet(node, at, &self.write_greeting(), limit).await;
         response.map_err(|why| format!("{}: {why}", at.peer))
     }
 
     /// Returns true if a replica with this ID responds at the address. The replica need not be a member, and its ID does not count as used.
     pub async fn is_responding(&self, node: NodeId, at: &Peer) -> bool {
-        let limit = crate::membership::quorum::response_limit(self.options());
+        let limit = response_limit(self.options());
         node == self.node_id() || self.network().probe(node, at, &self.write_greeting(), limit).await
     }
 
@@ -209,7 +221,8 @@ impl RaftNode {
         self.note_membership();
         let members: Arc<StoredMembership> = self.metrics().membership_config;
         let others = members.nodes().filter(|(id, _)| **id != self.node_id());
-        let found = join_all(others.map(|(id, recorded)| self.find_member(*id, recorded))).await;
+        let patience = if self.contacts().round_trips.lock().lacks_majority { PATIENT_LIMIT } else { Duration::ZERO };
+        let found = join_all(others.map(|(id, recorded)| self.find_member(*id, recorded, patience))).await;
         let round = Round { membership: *members.log_id(), reached: found.into_iter().flatten().collect() };
         self.adapt_timers(&members, &round);
         self.contacts().book.lock().end_round(round, |id| members.get_node(id).is_some());
@@ -226,15 +239,19 @@ impl RaftNode {
         stretch::adapt_to(trips.to_majority, self.options());
     }
 
-    /// Tries all known addresses of a member, and returns the first one at which it responds.
-    async fn find_member(&self, node: NodeId, recorded: &Peer) -> Option<(NodeId, Peer)> {
+    /// Tries all known addresses of a member, and returns the first one at which it responds. The likeliest gets at least `patience`.
+    async fn find_member(&self, node: NodeId, recorded: &Peer, mut patience: Duration) -> Option<(NodeId, Peer)> {
         let candidates = self.contacts().book.lock().list_candidates(node, recorded, self.find_configured(node));
         let mut failures = Vec::new();
         for candidate in candidates {
             let began = tokio::time::Instant::now();
-            match self.greet(node, &candidate).await {
+            let limit = response_limit(self.options()).max(std::mem::take(&mut patience));
+            match self.greet_within(limit, node, &candidate).await {
                 Ok(response) => {
-                    self.contacts().round_trips.lock().record(node, began.elapsed());
+                    // A longer time includes a pause of this process.
+                    if began.elapsed() <= limit {
+                        self.contacts().round_trips.lock().record(node, began.elapsed());
+                    }
                     return Some((node, self.accept_response(node, candidate, response)));
                 }
                 Err(why) => failures.push(why),

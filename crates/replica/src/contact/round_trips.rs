@@ -13,6 +13,8 @@ pub(super) struct RoundTrips {
     samples: BTreeMap<NodeId, VecDeque<Duration>>,
     /// The result of the latest `conclude`.
     pub to_majority: Duration,
+    /// True if too few voters have answered. They may only be slower than the timeout.
+    pub lacks_majority: bool,
 }
 
 impl RoundTrips {
@@ -32,6 +34,7 @@ impl RoundTrips {
         // This replica is part of the majority.
         let mut all: Vec<Duration> = answering.filter_map(find_median).chain([Duration::ZERO]).collect();
         all.sort_unstable();
+        self.lacks_majority = all.len() <= voters / 2;
         self.to_majority = all.get(voters / 2).copied().unwrap_or(self.to_majority);
     }
 }

@@ -15,11 +15,12 @@ use openraft::Instant as _;
 use tokio::sync::watch;
 
 use brigade_kitchen::NodeId;
-use brigade_net::task::Task;
+use brigade_net::task::{Task, spawn_brief};
 
 use super::quorum;
 use super::sideline::Sideline;
 use crate::node::{Inner, RaftNode};
+use crate::progress::Stage;
 
 /// How long a sidelined node waits for a leader before campaigning, as a multiple of `election_max_ms`.
 const ELECTIONS_MISSED: u32 = 3;
@@ -129,7 +130,13 @@ impl RaftNode {
     /// `Status::leader` can't be used to detect a dead leader: without a majority, that field keeps naming the old leader long after it has
     /// died.
     pub async fn silence(&self) -> Option<Duration> {
-        let heard = tokio::time::timeout(RAFT_LIMIT, self.raft().with_raft_state(|state| state.vote_last_modified()));
-        heard.await.map_or_else(|_| self.recall_vote_time(), |heard| heard.ok().flatten()).map(|at| at.elapsed())
+        if self.measure_wait(Stage::Proposed) >= RAFT_LIMIT {
+            return self.recall_vote_time().map(|at| at.elapsed());
+        }
+        // The question outlives the timeout, because openraft logs an error for each answer that nobody awaits.
+        let raft = self.raft().clone();
+        let asking = spawn_brief(async move { raft.with_raft_state(|state| state.vote_last_modified()).await.ok()? });
+        let heard = tokio::time::timeout(RAFT_LIMIT, asking).await;
+        heard.map_or_else(|_| self.recall_vote_time(), |heard| heard.ok().flatten()).map(|at| at.elapsed())
     }
 }

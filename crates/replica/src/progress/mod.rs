@@ -67,6 +67,8 @@ pub struct Stall {
     pub is_over: bool,
     /// The name of the stage or of the task.
     pub place: String,
+    /// True if it ended so recently that the node's successor may be about to stall too.
+    is_fresh: bool,
 }
 
 /// The waiting work of one replica, and the findings of the others. It is kept only in memory.
@@ -99,6 +101,17 @@ pub(crate) struct Counters {
     pub syncs_asked: AtomicU64,
     pub syncs_done: AtomicU64,
     pub entries_applied: AtomicU64,
+}
+
+impl State {
+    /// Returns true if no majority can store, so that a leader is not at fault for committing nothing. Also withdraws its earlier report.
+    fn excuse_commits(&mut self, own: NodeId, voters: usize) -> bool {
+        let is_unable = |stall: &Stall| stall.node != own && !stall.is_over && stall.place == Stage::Stored.as_str();
+        let unable = self.heard.values().filter(|stalls| stalls.iter().any(is_unable)).count();
+        let is_excused = unable > 0 && 2 * unable >= voters;
+        self.gave_way.take_if(|(_, place)| is_excused && place == Stage::Committed.as_str());
+        is_excused
+    }
 }
 
 impl Progress {
@@ -158,17 +171,34 @@ impl RaftNode {
     pub(crate) fn list_findings(&self) -> Vec<Stall> {
         let own = self.node_id();
         let limit = WAIT_MAX + 2 * self.measure_election_timeout().saturating_sub(DEFAULT_ELECTION_MAX);
-        let state = self.progress().0.lock();
+        let is_too_slow = self.is_too_slow();
+        let voters = self.with_metrics(|metrics| metrics.membership_config.voter_ids().count());
+        let mut state = self.progress().0.lock();
+        let is_excused = state.excuse_commits(own, voters);
         let stalled =
             state.waits.iter().filter(|((_, stage), wait)| *stage != Stage::Confirmed && wait.length >= limit);
         let mut stalled: Vec<_> = stalled.map(|((node, stage), _)| (*node, *stage)).collect();
+        stalled.retain(|stall| !(is_excused && *stall == (own, Stage::Committed)));
+        stalled.extend(is_too_slow.then_some((own, Stage::Committed)));
         // Raft takes nothing from its queue while it waits for a vote to be stored.
         stalled.sort_by_key(|(_, stage)| (*stage != Stage::Stored, *stage));
-        let stages = stalled.into_iter().map(|(node, stage)| (node, false, stage.as_str()));
-        let gave_way = state.gave_way.iter().filter(|(at, _)| at.elapsed() < NEWS).map(|(_, place)| place.as_str());
-        let ended = gave_way.chain(task::find_restarted()).map(|place| (own, true, place));
-        let all = stages.chain(task::find_stalled().map(|task| (own, false, task))).chain(ended);
-        all.map(|(node, is_over, place)| Stall { node, is_over, place: place.to_owned() }).collect()
+        let stages = stalled.into_iter().map(|(node, stage)| (node, stage.as_str()));
+        let lasting = stages.chain(task::find_stalled().map(|task| (own, task)));
+        let lasting =
+            lasting.map(|(node, place)| Stall { node, is_over: false, place: place.to_owned(), is_fresh: true });
+        let gave_way = state.gave_way.iter().filter(|(at, _)| at.elapsed() < NEWS);
+        let gave_way = gave_way.map(|(at, place)| (place.as_str(), at.elapsed() < 2 * limit));
+        let ended = gave_way.chain(task::find_restarted().map(|task| (task, false)));
+        let ended =
+            ended.map(|(place, is_fresh)| Stall { node: own, is_over: true, place: place.to_owned(), is_fresh });
+        lasting.chain(ended).collect()
+    }
+
+    /// Returns true if one leader after another fails to commit. Each then looks healthy as a follower, as when all links lose large packets.
+    pub fn is_commit_failing(&self) -> bool {
+        let mut failed = self.list_stalls();
+        failed.retain(|stall| stall.place == Stage::Committed.as_str());
+        failed.len() >= 2 && failed.iter().any(|stall| stall.is_fresh)
     }
 
     /// Returns the time of the latest vote or message from a leader that is known without asking Raft.

@@ -278,5 +278,7 @@ mod tests {
         });
         assert_eq!(during_failover, report);
         assert_eq!((later.state.as_str(), later.quotes.len()), (OUT_OF_ORDER, 0));
+        let stuck = ReplicaFacts { is_cooking_stuck: true, ..Default::default() };
+        assert_eq!(admit_standstill(report, &Kitchen::default(), &stuck), later);
     }
 }
