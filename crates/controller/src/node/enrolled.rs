@@ -44,16 +44,17 @@ pub(super) fn route_peers(
 pub(super) fn spawn_duties(
     supervisor: &mut Supervisor,
     roster: Roster,
-    reload_broker: Option<impl Fn() + Clone + Send + Sync + 'static>,
+    reload_broker: Option<impl Fn() + Send + Sync + 'static>,
     (peers, status): (&Dialer, &Arc<watch::Sender<Status>>),
     stop: &CancellationToken,
 ) {
     let (node, config) = (roster.node.clone(), roster.config.clone());
     let Some(dir) = config.enrolment.as_ref().map(|options| options.dir.clone()) else { return };
     if let (Some(access), Some(reload)) = (&config.embedded_broker_access, reload_broker) {
-        let input = (node.clone(), config.kitchen.to_string(), access.access(), reload);
-        supervisor
-            .spawn_observer("logins", input, |(node, name, access, reload)| logins::follow(node, name, access, reload));
+        let input = (node.clone(), config.kitchen.to_string(), access.access(), Arc::new(reload));
+        supervisor.spawn_observer("logins", input, |(node, name, access, reload)| {
+            logins::follow(node, name, access, move || reload())
+        });
     }
     let input = (node.clone(), config.clone(), dir.clone(), peers.clone());
     supervisor.spawn_observer("renewal", input, |(node, config, dir, peers)| renewal::follow(node, config, dir, peers));

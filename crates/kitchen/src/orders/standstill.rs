@@ -13,6 +13,7 @@ const SPARE_MS: Millis = 45_000;
 
 /// Remembers how far each pizza has come, and what has run since one last advanced.
 #[derive(Clone, Debug, Default)]
+#[non_exhaustive]
 pub struct StandstillWatch {
     milestones: BTreeMap<PizzaId, u8>,
     packed_at: Option<Millis>,

@@ -112,7 +112,7 @@ impl Broker {
     }
 
     /// Returns a function that makes the broker read its password and ACL files now, instead of within a few seconds.
-    pub fn reloader(&self) -> impl Fn() + Clone + Send + Sync + use<> {
+    pub fn reloader(&self) -> impl Fn() + Send + Sync + use<> {
         let reload = self.reload.clone();
         move || reload.notify_one()
     }
