@@ -9,8 +9,8 @@ use super::ReplicaFacts;
 /// A delay is shown in steps of this size, so that the headline does not change with every measurement.
 const DELAY_STEP_MS: u64 = 100;
 
-/// Returns true if work stands still on a voter, and the working ones are no majority. A replica that is cut off can't count on a silent
-/// voter being down.
+/// Returns true if a voter has stalled and too few working voters remain for a majority. A replica that is cut off can't tell whether
+/// a silent voter is down.
 pub(super) fn is_halted(node: &RaftNode, stalls: &[Stall], missing: &[NodeId], is_cut_off: bool) -> bool {
     let voters = node.status().voters;
     let is_stalled = |id: &NodeId| !missing.contains(id) && stalls.iter().any(|it| it.node == *id && !it.is_over);

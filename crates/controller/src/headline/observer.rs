@@ -60,7 +60,7 @@ pub struct ReplicaFacts {
     pub node_in_maintenance: Option<NodeId>,
     pub missing_members: Vec<NodeId>,
     pub stalls: Vec<Stall>,
-    /// True if work stands still on a node, and the working ones are no majority.
+    /// True if a node has stalled and too few working nodes remain for a majority.
     pub is_halted: bool,
     /// The time that a majority needs to answer, if it has been too long for a while.
     pub delay_ms: Option<Millis>,

@@ -1,4 +1,4 @@
-//! Notices that a due order waits while no pizza advances. It asks for no cause, so it also finds faults that nobody has foreseen.
+//! Notices that a due order waits while no pizza advances. The check ignores the cause, so it also finds unforeseen faults.
 //!
 //! Each node watches its own copy of the kitchen. Nothing here may change the state, or be called by `apply`.
 

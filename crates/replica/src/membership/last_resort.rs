@@ -133,7 +133,7 @@ impl RaftNode {
         if self.measure_wait(Stage::Proposed) >= RAFT_LIMIT {
             return self.recall_vote_time().map(|at| at.elapsed());
         }
-        // The question outlives the timeout, because openraft logs an error for each answer that nobody awaits.
+        // Keep waiting for the reply after the timeout: openraft logs an error if the receiver is dropped.
         let raft = self.raft().clone();
         let asking = spawn_brief(async move { raft.with_raft_state(|state| state.vote_last_modified()).await.ok()? });
         let heard = tokio::time::timeout(RAFT_LIMIT, asking).await;
