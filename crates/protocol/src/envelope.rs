@@ -62,6 +62,7 @@ pub struct OrderAllergy {
 
 impl OrderAllergy {
     /// Returns one entry for each assignment with an allergy. A decision that does not fit is left out, so its conflicts stay open.
+    /// So are exemptions and texts. The receiver then checks every dish, and reads the notes itself.
     pub fn collect(allergies: impl IntoIterator<Item = (Held, Allergy)>) -> Vec<Self> {
         let mut merged = BTreeMap::<Held, Allergy>::new();
         for (held, allergy) in allergies.into_iter().filter(|(_, allergy)| !allergy.is_empty()) {
@@ -69,11 +70,13 @@ impl OrderAllergy {
         }
         let shorten = |(Held { order, assignment }, mut allergy): (Held, Allergy)| {
             let mut room = DECISIONS_BYTES_MAX;
-            allergy.accepted.retain(|decision| {
-                let left = serde_json::to_vec(decision).ok().and_then(|json| room.checked_sub(json.len()));
-                room = left.unwrap_or(room);
-                left.is_some()
-            });
+            allergy.staff_notes.retain(|note| take_room(&mut room, note));
+            allergy.received.retain(|conflict| take_room(&mut room, conflict));
+            if !allergy.exemptions.is_unused() && !take_room(&mut room, &allergy.exemptions) {
+                allergy.exemptions.clear();
+            }
+            allergy.accepted.retain(|decision| take_room(&mut room, decision));
+            allergy.unread.retain(|words| take_room(&mut room, words));
             Self { order, assignment, allergy }
         };
         merged.into_iter().map(shorten).collect()
@@ -87,6 +90,13 @@ impl OrderAllergy {
         }
         found
     }
+}
+
+/// Returns false if `part` does not fit in `room` bytes.
+fn take_room(room: &mut usize, part: &impl Serialize) -> bool {
+    let left = serde_json::to_vec(part).ok().and_then(|json| room.checked_sub(json.len()));
+    *room = left.unwrap_or(*room);
+    left.is_some()
 }
 
 /// The members of an envelope that its message lacks.

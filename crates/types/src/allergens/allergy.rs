@@ -6,18 +6,21 @@ use std::fmt;
 use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 
-use super::Statement;
 use super::vocabulary::{ALLERGENS, list_covered};
+use super::{Exemptions, Statement, words};
 use crate::Item;
 use crate::dish::{Allergens, DishKind};
-use crate::ids::{AllergenId, OptionId, RecipeId};
+use crate::ids::{AllergenId, BadId, OptionId, RecipeId};
 
 /// Maximum number of allergens that one order avoids.
 pub const AVOIDED_MAX: usize = ALLERGENS.len();
-/// Maximum number of conflicts that a message names.
-const NAMED_MAX: usize = 6;
+/// Maximum number of conflicts that a message names. A refusal has no more than this.
+const NAMED_MAX: usize = 50;
+/// Maximum number of unread texts, and of staff notes, so that an order's row stays small. Unread notes are read again once there is room.
+const TEXTS_MAX: usize = 20;
 
-/// The allergens that an order's guest avoids. It only grows, so that no late message and no outdated screen can remove one.
+/// The allergens that an order's guests avoid, and what staff have recorded about them. It only grows,
+/// so that no late message and no outdated screen can remove one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[non_exhaustive]
@@ -26,6 +29,19 @@ pub struct Allergy {
     pub avoid: Allergens,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub accepted: Vec<Acceptance>,
+    /// This field and those below require rules version 11.
+    #[serde(skip_serializing_if = "Exemptions::is_unused")]
+    pub exemptions: Exemptions,
+    /// The guest's words about an allergy that are not understood, until a person has settled them.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub unread: BTreeSet<String>,
+    /// Notes by staff. No guest sees them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub staff_notes: Vec<String>,
+    /// Conflicts that were found after the hand-out.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    #[schema(value_type = Vec<Conflict>)]
+    pub received: BTreeSet<Conflict>,
 }
 
 /// A decision to serve dishes although they conflict with the guest's allergy.
@@ -41,6 +57,9 @@ pub struct Acceptance {
     pub reason: String,
     /// Time of the decision, in milliseconds since 1970.
     pub wall: u64,
+    /// The guest's words that the person has read.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub words: BTreeSet<String>,
 }
 
 /// A dish, with its added toppings, that may have an allergen which the guest avoids.
@@ -56,13 +75,13 @@ pub struct Conflict {
     pub cause: Cause,
 }
 
-/// The reason for a conflict, from the least to the most certain.
+/// The reason for a conflict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[schema(as = AllergenCause)]
 #[non_exhaustive]
 pub enum Cause {
-    /// The dish's allergens are unconfirmed, one of its tags is not understood, or it is a pizza that declares nothing.
+    /// Nobody has said whether the dish has the allergen, its allergens are unconfirmed, or one of its tags is not understood.
     Unknown,
     MayContain,
     Contains,
@@ -70,11 +89,68 @@ pub enum Cause {
 
 impl Allergy {
     pub fn new(avoid: Allergens) -> Self {
-        Self { avoid, accepted: Vec::new() }
+        Self { avoid, ..Self::default() }
     }
 
     pub fn is_empty(&self) -> bool {
-        self.avoid.is_empty()
+        self.avoid.is_empty() && !self.has_later_parts()
+    }
+
+    /// Returns true if it has anything that rules version 10 lacks.
+    pub fn has_later_parts(&self) -> bool {
+        let has_texts = !self.unread.is_empty() || !self.staff_notes.is_empty() || self.has_settled_words();
+        has_texts || !self.exemptions.is_unused() || !self.received.is_empty()
+    }
+
+    /// Returns the parts that rules version 10 knows.
+    pub fn without_later_parts(mut self) -> Self {
+        self.accepted.retain(|decision| decision.words.is_empty());
+        Self { avoid: self.avoid, accepted: self.accepted, ..Self::default() }
+    }
+
+    /// Returns true if the guest's words were not understood, so that staff must read them, even after they are settled.
+    pub fn needs_reading(&self) -> bool {
+        !self.unread.is_empty() || self.has_settled_words()
+    }
+
+    fn has_settled_words(&self) -> bool {
+        self.accepted.iter().any(|decision| !decision.words.is_empty())
+    }
+
+    /// Adds what the notes of an order, of its items and of staff say. Returns true if anything was new.
+    ///
+    /// A note that names an allergen may be about the guest whose dish is exempt from it, so a person must read it.
+    pub fn read_notes(&mut self, note: &str, items: &[Item]) -> bool {
+        let avoided = self.list_avoided(items);
+        let by_all = avoided.iter().fold(self.avoid.clone(), |all, own| &all & own);
+        let of_order = self.staff_notes.iter().map(String::as_str).chain([note]).map(|text| (text, &by_all));
+        let notes: BTreeSet<_> = items.iter().map(|item| item.note.as_str()).zip(&avoided).chain(of_order).collect();
+        let mut read = Self::default();
+        for (text, avoided) in notes {
+            let reading = words::read_note(text);
+            let is_exempt = reading.allergens.iter().any(|tag| self.avoid.contains(tag) && !avoided.contains(tag));
+            read.unread.extend(reading.unread.or_else(|| is_exempt.then(|| text.to_owned())));
+            read.avoid.extend(reading.allergens);
+        }
+        self.merge(&read)
+    }
+
+    /// Records that a person has read these words.
+    pub fn settle_words(&mut self, words: &BTreeSet<String>, actor: &str, reason: &str, wall: u64) {
+        self.unread.retain(|text| !words.contains(text));
+        let words: BTreeSet<_> = words.iter().filter(|text| !self.is_settled(text)).cloned().collect();
+        if !words.is_empty() {
+            self.accepted.push(Acceptance { words, ..Acceptance::new(actor, reason, wall) });
+        }
+    }
+
+    fn is_settled(&self, text: &str) -> bool {
+        self.accepted.iter().any(|decision| decision.words.contains(text))
+    }
+
+    /// Returns false if the order can't take this further note.
+    pub fn has_room_for(&self, staff_note: &String) -> bool {
+        self.staff_notes.len() < TEXTS_MAX || self.staff_notes.contains(staff_note)
     }
 
     /// Returns the allergens of the law that a guest means by `name`, such as `nuts` for "Walnuts".
@@ -89,16 +165,19 @@ impl Allergy {
     }
 
     /// Returns the conflicts of one item, including the accepted ones. `statement` must include the item's toppings.
+    ///
+    /// Every decision about a dish and an allergy is made here. For the items of an order, start with `list_avoided`.
     pub fn list_conflicts(&self, item: &Item, statement: &Statement) -> Vec<Conflict> {
         let added = || item.options.iter().filter(|choice| choice.is_added()).map(|choice| choice.id.clone()).collect();
         let describe = |allergen: &AllergenId| {
-            let cause = statement.find_cause(allergen)?;
-            Some(Conflict { recipe: item.recipe.clone(), options: added(), allergen: allergen.clone(), cause })
+            let describe =
+                |cause| Conflict { recipe: item.recipe.clone(), options: added(), allergen: allergen.clone(), cause };
+            Vec::from_iter(statement.list_causes(allergen).into_iter().rev().map(describe))
         };
-        self.avoid.iter().filter_map(describe).collect()
+        self.avoid.iter().flat_map(describe).collect()
     }
 
-    /// Returns true if a decision covers the conflict. One about "may contain" does not cover "contains".
+    /// Returns true if a decision covers the conflict. Only one about "contains" covers another cause.
     pub fn has_accepted(&self, conflict: &Conflict) -> bool {
         self.accepted.iter().flat_map(|acceptance| &acceptance.conflicts).any(|known| known.covers(conflict))
     }
@@ -107,23 +186,38 @@ impl Allergy {
     pub fn accept(&mut self, conflicts: impl IntoIterator<Item = Conflict>, actor: &str, reason: &str, wall: u64) {
         let conflicts: BTreeSet<_> = conflicts.into_iter().filter(|conflict| !self.has_accepted(conflict)).collect();
         if !conflicts.is_empty() {
-            self.accepted.push(Acceptance {
-                conflicts,
-                actor: format!("{actor:.200}"),
-                reason: format!("{reason:.200}"),
-                wall,
-            });
+            self.accepted.push(Acceptance { conflicts, ..Acceptance::new(actor, reason, wall) });
         }
     }
 
-    /// Adds the allergens and the decisions of another copy. Returns true if anything was new.
+    /// Adds everything in another copy. Returns true if anything was new.
     pub fn merge(&mut self, other: &Self) -> bool {
-        let before = self.avoid.len() + self.accepted.len();
+        let before = self.clone();
         self.avoid.extend(other.avoid.iter().cloned());
-        for Acceptance { conflicts, actor, reason, wall } in &other.accepted {
+        for Acceptance { conflicts, actor, reason, wall, words } in &other.accepted {
             self.accept(conflicts.iter().cloned(), actor, reason, *wall);
+            self.settle_words(words, actor, reason, *wall);
         }
-        before != self.avoid.len() + self.accepted.len()
+        for text in &other.unread {
+            if self.unread.len() < TEXTS_MAX && !self.is_settled(text) {
+                self.unread.insert(text.clone());
+            }
+        }
+        for note in &other.staff_notes {
+            if self.has_room_for(note) && !self.staff_notes.contains(note) {
+                self.staff_notes.push(note.clone());
+            }
+        }
+        self.exemptions.merge(&other.exemptions);
+        self.received.extend(other.received.iter().cloned());
+        before != *self
+    }
+}
+
+impl Acceptance {
+    fn new(actor: &str, reason: &str, wall: u64) -> Self {
+        let actor = format!("{actor:.200}");
+        Self { conflicts: BTreeSet::new(), actor, reason: format!("{reason:.200}"), wall, words: BTreeSet::new() }
     }
 }
 
@@ -135,7 +229,8 @@ impl Statement {
         kind.is_pizza() && !self.list_contained().keys().any(is_allergen)
     }
 
-    fn find_cause(&self, avoided: &AllergenId) -> Option<Cause> {
+    /// One part of a dish may have traces while another is unknown, and a guest must be told both.
+    fn list_causes(&self, avoided: &AllergenId) -> BTreeSet<Cause> {
         let contained = self.list_contained();
         let judge = |tag: &AllergenId| match list_covered(tag.as_str()) {
             None => Some(Cause::Unknown),
@@ -143,15 +238,24 @@ impl Statement {
             Some(_) if contained.contains_key(tag) => Some(Cause::Contains),
             Some(_) => Some(Cause::MayContain),
         };
-        self.allergens.iter().filter_map(judge).max().or(self.is_unconfirmed.then_some(Cause::Unknown))
+        let is_unknown = self.is_unconfirmed || self.unknown.contains(avoided);
+        let causes: BTreeSet<_> =
+            self.allergens.iter().filter_map(judge).chain(is_unknown.then_some(Cause::Unknown)).collect();
+        if causes.contains(&Cause::Contains) { [Cause::Contains].into() } else { causes }
     }
 }
 
 impl Conflict {
-    /// Returns true if `other` is about the same item and allergen, and is no more certain.
+    /// Returns true if the item is this dish with these toppings.
+    pub fn is_about(&self, item: &Item) -> bool {
+        let added = item.options.iter().filter(|choice| choice.is_added()).map(|choice| choice.id.clone());
+        self.recipe == item.recipe && self.options == added.collect()
+    }
+
+    /// Returns true if `other` is about the same item and allergen, and has the same cause. "Contains" covers every cause.
     pub fn covers(&self, other: &Self) -> bool {
         let is_same_item = self.recipe == other.recipe && self.options == other.options;
-        is_same_item && self.allergen == other.allergen && self.cause >= other.cause
+        is_same_item && self.allergen == other.allergen && [other.cause, Cause::Contains].contains(&self.cause)
     }
 }
 
@@ -159,10 +263,30 @@ impl fmt::Display for Conflict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.recipe)?;
         self.options.iter().try_for_each(|option| write!(f, " + {option}"))?;
-        match self.cause {
-            Cause::Unknown => write!(f, " has no confirmed information about {}", self.allergen),
-            Cause::MayContain => write!(f, " may contain {}", self.allergen),
-            Cause::Contains => write!(f, " contains {}", self.allergen),
+        write!(f, "{}{}", self.cause.name_verb(), self.allergen)
+    }
+}
+
+/// Reads the text that `Display` writes.
+impl std::str::FromStr for Conflict {
+    type Err = BadId;
+
+    fn from_str(text: &str) -> Result<Self, BadId> {
+        let find = |cause: Cause| Some((cause, text.split_once(cause.name_verb())?));
+        let found = [Cause::Unknown, Cause::MayContain, Cause::Contains].into_iter().find_map(find);
+        let (cause, (item, allergen)) = found.unwrap_or((Cause::Unknown, (text, "")));
+        let mut ids = item.split(" + ");
+        let recipe = ids.next().unwrap_or_default().parse()?;
+        Ok(Self { recipe, options: ids.map(str::parse).collect::<Result<_, _>>()?, allergen: allergen.parse()?, cause })
+    }
+}
+
+impl Cause {
+    fn name_verb(self) -> &'static str {
+        match self {
+            Self::Unknown => " has no confirmed information about ",
+            Self::MayContain => " may contain ",
+            Self::Contains => " contains ",
         }
     }
 }
@@ -176,9 +300,18 @@ pub fn describe_conflicts(conflicts: &BTreeSet<Conflict>) -> String {
 
 /// Reads the field `avoid_allergens` of a request with `Allergy::parse_name`.
 pub fn read_avoided<'de, D: Deserializer<'de>>(input: D) -> Result<Allergens, D::Error> {
+    parse_names(Vec::deserialize(input)?)
+}
+
+/// Like `read_avoided`, for the field `avoid_by_item`.
+pub fn read_avoided_by_item<'de, D: Deserializer<'de>>(input: D) -> Result<Vec<Allergens>, D::Error> {
+    Vec::deserialize(input)?.into_iter().map(parse_names).collect()
+}
+
+fn parse_names<E: serde::de::Error>(names: Vec<String>) -> Result<Allergens, E> {
     let mut avoided = Allergens::new();
-    for name in Vec::<String>::deserialize(input)? {
-        avoided.extend(Allergy::parse_name(&name).map_err(serde::de::Error::custom)?);
+    for name in names {
+        avoided.extend(Allergy::parse_name(&name).map_err(E::custom)?);
     }
     Ok(avoided)
 }

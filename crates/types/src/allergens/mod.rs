@@ -3,8 +3,15 @@
 //! No function here says that a dish is safe, because robots and ovens are shared.
 
 mod allergy;
+mod coverage;
+mod exemptions;
 mod statement;
 pub mod vocabulary;
+pub mod words;
 
-pub use allergy::{AVOIDED_MAX, Acceptance, Allergy, Cause, Conflict, describe_conflicts, read_avoided};
+pub use allergy::{
+    AVOIDED_MAX, Acceptance, Allergy, Cause, Conflict, describe_conflicts, read_avoided, read_avoided_by_item,
+};
+pub use coverage::Law;
+pub use exemptions::Exemptions;
 pub use statement::{ASK_STAFF, AllergenDetails, Kinds, Statement};

@@ -23,6 +23,8 @@ pub struct Statement {
     pub details: AllergenDetails,
     /// True if the list may be wrong or incomplete.
     pub is_unconfirmed: bool,
+    /// The allergens about which nobody has said anything. See `with_free_of`.
+    pub unknown: Allergens,
 }
 
 /// The owner's own wording of a list of allergens. A listed allergen that is in neither map is contained, and its kind is not named.
@@ -58,12 +60,12 @@ impl AllergenDetails {
 }
 
 impl Statement {
-    /// Adds the allergens that only `details` names, and turns the tag `ASK_STAFF` into the flag.
+    /// Adds the allergens that only `details` names, and turns the tag `ASK_STAFF` into the flag. The list counts as complete.
     pub fn new(mut allergens: Allergens, details: AllergenDetails, is_unconfirmed: bool) -> Self {
         let has_tag = allergens.iter().any(|tag| tag.as_str() == ASK_STAFF);
         allergens.retain(|tag| tag.as_str() != ASK_STAFF);
         allergens.extend(details.list_entries().map(|(allergen, _)| allergen.clone()));
-        Self { allergens, details, is_unconfirmed: is_unconfirmed || has_tag }
+        Self { allergens, details, is_unconfirmed: is_unconfirmed || has_tag, unknown: Allergens::new() }
     }
 
     /// Returns the list for a reader that knows neither the details nor the flag.
@@ -88,6 +90,11 @@ impl Statement {
         }
         self.allergens.extend(other.allergens.iter().cloned());
         self.is_unconfirmed |= other.is_unconfirmed;
+        self.unknown.extend(other.unknown.iter().cloned());
+        if !self.unknown.is_empty() {
+            let contained = self.list_contained();
+            self.unknown.retain(|allergen| !contained.contains_key(allergen));
+        }
     }
 
     /// Returns the allergens that are new since `old`, have a further kind, or have become certain.
