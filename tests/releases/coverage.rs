@@ -130,6 +130,7 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
         "RESCUES" => after.pizzas().any(|pizza| pizza.was_seen_baked),
         "STANDSTILLS" => matches!(entry.command, Command::NoteStandstill { .. }) && !applied.archive.is_empty(),
         "ALLERGIES" => step.asks(|question| matches!(question, Question::AllergyConflict { .. })),
+        "STATED_ALLERGENS" => step.asks(|question| matches!(question, Question::AllergenServed { .. })),
         "RECORDED_ALERTS" => after.webhooks().values().any(|row| row.alerts.is_confirmed),
         "SHARED_SETTINGS" => after.enrolment().settings().is_some_and(|settings| !settings.kitchen.is_empty()),
         "OVEN_DOORS" => after.attempts().any(|attempt| after.settings().one_door_ovens.contains(&attempt.device)),

@@ -248,6 +248,9 @@ pub struct NewOrder {
     /// The caller's decision to accept all conflicts with the allergy. Since rules version 10.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub consent: Option<crate::order::RemakeRequest>,
+    /// If not empty, `consent` covers only these conflicts. Since rules version 11.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub shown_conflicts: std::collections::BTreeSet<crate::allergens::Conflict>,
 }
 
 impl NewOrder {
@@ -264,6 +267,7 @@ impl NewOrder {
             ready_wall: None,
             allergy: Default::default(),
             consent: None,
+            shown_conflicts: Default::default(),
         }
     }
 }

@@ -112,6 +112,7 @@ struct Scratch {
     instructions: u32,
     /// None unless the entry has replaced a recipe.
     removed_allergens: Option<menu::Removals>,
+    corrections: menu::Corrections,
     allergies: orders::allergies::Pending,
     journal: journal::Draft,
 }
@@ -195,6 +196,7 @@ impl Kitchen {
         if let Some(asked) = &entry.asked {
             people::record_request(self, entry, asked, &result, archive);
         }
+        menu::correct_removed_dishes(self);
         menu::report_removed_allergens(self, entry, archive);
         orders::allergies::spread_added_allergens(self, archive);
         let reply = result.unwrap_or_else(|denial| Reply::Refused(denial.into()));

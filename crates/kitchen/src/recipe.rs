@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::allergens::AllergenDetails;
+use super::allergens::{AllergenDetails, Law};
 use super::dish::{Allergens, Amounts, DishKind, FreeParams, Price, RecipeOption, RecipeSize, TemperatureRange, Times};
 use super::ids::{Millis, OptionId, RecipeId};
 use super::is_zero;
@@ -89,6 +89,16 @@ pub struct Recipe {
     pub allergen_details: AllergenDetails,
     #[serde(default, skip_serializing_if = "is_zero")]
     pub option_allergen_details: BTreeMap<OptionId, AllergenDetails>,
+    /// The allergens that the plain dish is stated to be free of. If None, `allergens` is a written list, which covers the law's allergens
+    /// unless it is empty. This field and the next two were added in rules version 11.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub free_of: Option<Allergens>,
+    /// The same for each option.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub option_free_of: BTreeMap<OptionId, Allergens>,
+    /// None until the owner has said. Lists then cover all 14 allergens, as in earlier releases.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub allergen_law: Option<Law>,
 }
 
 /// Camera inspections after each step. The pizza waits for the verdict.
@@ -224,6 +234,9 @@ pub fn built_in_menu() -> Vec<Recipe> {
         allergens_unconfirmed: false,
         allergen_details: Default::default(),
         option_allergen_details: Default::default(),
+        free_of: None,
+        option_free_of: Default::default(),
+        allergen_law: None,
     };
     vec![
         recipe("margherita", "Margherita", 45, 150, 30),

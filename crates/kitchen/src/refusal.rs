@@ -153,11 +153,18 @@ pub enum Refusal {
     /// Dishes conflict with the guest's allergy. Since rules version 10.
     #[error("the guest has an allergy, but {}. {}", crate::allergens::describe_conflicts(.conflicts), advise_on_conflicts(*.is_hand_out))]
     AllergenConflict { conflicts: std::collections::BTreeSet<crate::allergens::Conflict>, is_hand_out: bool },
+    /// The guest's words about an allergy are not understood. Since rules version 11.
+    #[error(
+        "the guest of order {order} has written about an allergy. Read their words, and decide the order's allergy_unread incident"
+    )]
+    AllergyUnread { order: OrderId },
 }
 
 fn advise_on_conflicts(is_hand_out: bool) -> &'static str {
     match is_hand_out {
         true => "Ask the guest, and decide the order's allergy_conflict incident",
-        false => "Choose other dishes, or ask the guest and set accept_allergen_conflicts",
+        false => {
+            "Choose other dishes, or ask the guest and send these as accepted_conflicts, or set accept_allergen_conflicts"
+        }
     }
 }

@@ -149,6 +149,8 @@ impl Rules {
     pub const STATUS_INDEX: Self = Self(10);
     /// A device is not blamed for a task that had already succeeded (`devices::blame`).
     pub const WITHDRAWN_BLAME: Self = Self(11);
+    /// A statement records which allergens it covers, an allergy can belong to one dish, and notes are read (`orders::allergies`).
+    pub const STATED_ALLERGENS: Self = Self(11);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(11);
 }
@@ -376,6 +378,12 @@ predicates! {
     indexes_statuses: Self::STATUS_INDEX,
     /// A report of timely success withdraws the failure and the quarantine that its delay has caused.
     withdraws_blame: Self::WITHDRAWN_BLAME,
+    /// An allergen that nobody has stated is unknown, and consent covers only the conflicts that were shown.
+    doubts_unstated: Self::STATED_ALLERGENS,
+    /// A note that speaks of an allergy is read, and a note by staff is kept apart from it.
+    reads_notes: Self::STATED_ALLERGENS,
+    /// An added allergen reaches the dishes that have left the menu, and the guests who have been served.
+    corrects_every_copy: Self::STATED_ALLERGENS,
 }
 
 impl Rules {
@@ -407,6 +415,17 @@ impl Command {
     pub fn since(&self) -> Rules {
         match self {
             Self::RecordFacts { facts, .. } if facts.home.is_some() || facts.aborts_transfers => Rules::STOPPED_ROBOTS,
+            Self::PlaceOrder(new) if new.allergy.has_later_parts() || !new.shown_conflicts.is_empty() => {
+                Rules::STATED_ALLERGENS
+            }
+            Self::TakeAssignment(new) if new.allergy.has_later_parts() => Rules::STATED_ALLERGENS,
+            Self::ChangeOrder { change: OrderChange::Edit(edit) | OrderChange::BackendEdit { edit, .. }, .. }
+                if edit.allergy.has_later_parts()
+                    || !edit.shown_conflicts.is_empty()
+                    || !edit.avoid_by_item.is_empty() =>
+            {
+                Rules::STATED_ALLERGENS
+            }
             Self::PlaceOrder(new) if !new.allergy.is_empty() || new.consent.is_some() => Rules::ALLERGIES,
             Self::TakeAssignment(new) if !new.allergy.is_empty() => Rules::ALLERGIES,
             Self::ChangeOrder { change: OrderChange::Edit(edit) | OrderChange::BackendEdit { edit, .. }, .. }

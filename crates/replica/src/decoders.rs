@@ -32,6 +32,7 @@ fn entries() -> Vec<LogEntry> {
         Command::PlaceOrder(NewOrder {
             allergy: Default::default(),
             consent: None,
+            shown_conflicts: Default::default(),
             id: "o1".parse().expect("a valid ID"),
             items: vec!["margherita".parse().expect("a valid ID"); 3],
             note: String::new(),

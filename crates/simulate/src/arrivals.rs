@@ -52,6 +52,9 @@ pub fn reference_menu(pizzas: usize, seed: u64) -> Vec<Recipe> {
         allergens_unconfirmed: false,
         allergen_details: Default::default(),
         option_allergen_details: Default::default(),
+        free_of: None,
+        option_free_of: Default::default(),
+        allergen_law: None,
     };
     (0..pizzas).map(&mut recipe).collect()
 }

@@ -92,11 +92,13 @@ pub(crate) fn take_assignment(
         ready_wall: assigned.ready_wall,
         allergy: assigned.allergy.clone(),
         consent: None,
+        shown_conflicts: Default::default(),
     };
     match orders::admit(kitchen, &new, Source::Backend) {
         Ok(()) => {
             orders::add_order(kitchen, &new, Some(Assignment::new(assigned.assignment)), None);
             kitchen.orders.keep_receipt(&new.id, &assigned.receipt);
+            orders::allergies::follow_notes(kitchen, &new.id, archive);
             orders::note_late_arrival(kitchen, &new.id, late_ms);
             Ok(Reply::Placed { number: kitchen.index(), created: true })
         }

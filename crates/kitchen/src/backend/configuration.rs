@@ -53,6 +53,9 @@ pub fn read_recipe(id: &str, body: &Value) -> Result<Recipe, Fault> {
     let mut fields = body.as_object().ok_or_else(|| Fault::new("", "a recipe must be a JSON object"))?.clone();
     fields.insert("id".to_owned(), id.into());
     fields.remove("version");
+    // The API shows a null for a topping about which nothing is stated.
+    let toppings = fields.get_mut("option_free_of").and_then(Value::as_object_mut);
+    toppings.into_iter().for_each(|all| all.retain(|_, free_of| !free_of.is_null()));
     crate::dish::complete_side(id, &mut fields);
     let recipe: Recipe = read_fields(fields)?;
     check_recipe(&recipe).map(|()| recipe)

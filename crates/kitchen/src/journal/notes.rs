@@ -140,9 +140,11 @@ impl Question {
     pub fn find_concern(&self) -> (Option<&OrderId>, Option<PizzaId>) {
         match self {
             Self::ItemFails { order, pizza, .. } => (Some(order), Some(*pizza)),
-            Self::OrderOverdue { order } | Self::HoldingLimit { order, .. } | Self::AllergyConflict { order, .. } => {
-                (Some(order), None)
-            }
+            Self::OrderOverdue { order }
+            | Self::HoldingLimit { order, .. }
+            | Self::AllergyConflict { order, .. }
+            | Self::AllergyUnread { order, .. }
+            | Self::AllergenServed { order, .. } => (Some(order), None),
             Self::WhereIsPizza { pizza }
             | Self::JudgePizza { pizza, .. }
             | Self::RemoveFromCounter { pizza }

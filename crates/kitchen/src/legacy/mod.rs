@@ -2,6 +2,7 @@
 //!
 //! The rest of the crate calls this folder where a predicate of `Rules` is false.
 
+pub(crate) mod allergies;
 pub(crate) mod food;
 pub(crate) mod outages;
 pub(crate) mod scheduler;

@@ -7,6 +7,7 @@
 mod admission;
 mod allergens;
 mod contents;
+mod corrections;
 mod demand;
 mod edits;
 mod invariants;
@@ -23,6 +24,7 @@ mod supply;
 pub(crate) use admission::{admit_items, check_available, count_pizzas_left, find_sold_out_cause};
 pub(crate) use allergens::{Removals, ask_about_restored_menu, report_removed_allergens};
 pub(crate) use contents::find_details;
+pub(crate) use corrections::{Corrections, correct_removed_dishes};
 pub(crate) use edits::{Drafts, edit_menu};
 pub(crate) use outlook::forecast_stock;
 pub(crate) use refills::{list_free_stock, review_stock};
@@ -211,6 +213,7 @@ fn store_recipe(kitchen: &mut Kitchen, recipe: &Recipe) -> Option<Event> {
         recipe.reconcile_allergens(kitchen.recipes.get(&recipe.id));
     }
     orders::allergies::note_recipe(kitchen, recipe);
+    corrections::note_corrections(kitchen, recipe);
     allergens::note_removals(kitchen, recipe);
     let version = kitchen.recipes.put(recipe)?;
     kitchen.pizzas.recipes_changed();

@@ -60,6 +60,9 @@ pub struct Changes {
     /// Number of sides that have been removed. Since rules version 8.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub removed_sides: u64,
+    /// True if the note of a backend's order was last edited in the kitchen. Since rules version 11.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub is_note_local: bool,
 }
 
 impl Order {
@@ -103,6 +106,7 @@ pub(crate) fn change_order(
         OrderChange::UndoCollection => return undo_collection(kitchen, &order, archive),
     }?;
     if reply == Reply::Done {
+        allergies::follow_notes(kitchen, id, archive);
         finish_order_change(kitchen, id, None);
     }
     Ok(reply)
@@ -127,23 +131,38 @@ fn edit_for_backend(
     } else {
         editing::edit_order(kitchen, order, edit, Source::Backend, archive)
     };
-    // The guest has the allergy even if the rest of the edit is refused.
-    let is_added = allergies::add_allergy(kitchen, &order.id, &edit.allergy, archive);
+    // The guest has the allergy, and has written their words, even if the rest of the edit is refused.
+    let mut allergy = edit.allergy.clone();
+    if result.is_err() && kitchen.rules().reads_notes() {
+        allergy.read_notes(edit.note.as_deref().unwrap_or_default(), edit.items.as_deref().unwrap_or_default());
+    }
+    let is_added = allergies::add_allergy(kitchen, &order.id, &allergy, archive);
+    if result.is_ok() && edit.note.as_ref().is_some_and(|note| *note != order.note) {
+        allergies::add_allergy(kitchen, &order.id, &allergies::keep_staff_note(order), archive);
+    }
+    allergies::follow_notes(kitchen, &order.id, archive);
     finish_order_change(kitchen, &order.id, result.as_ref().err());
     result.map(|reply| if is_added { Reply::Done } else { reply })
 }
 
 /// Reports the order's current items to the backend, and then closes the order if all its remaining pizzas are packed.
 pub(super) fn finish_order_change(kitchen: &mut Kitchen, id: &OrderId, refusal: Option<&Denial>) {
-    let ready = counter::find_just_changed(kitchen, id);
-    let Some(order) = kitchen.orders.get(id).or(ready.as_ref()) else { return };
-    kitchen.scratch.allergies.request_review(order);
+    let Some(order) = kitchen.orders.get(id).cloned().or_else(|| counter::find_just_changed(kitchen, id)) else {
+        return;
+    };
+    kitchen.scratch.allergies.request_review(&order);
+    report_items(kitchen, &order, refusal);
+    placing::end_order_if_ready(kitchen, id);
+}
+
+/// Reports the items, the details and the allergy of a backend's order.
+pub(super) fn report_items(kitchen: &mut Kitchen, order: &Order, refusal: Option<&Denial>) {
     if let Some(assignment) = order.assignment.map(|a| a.number) {
         let (status, items, answered) = (order.status, order.list_items(), order.changes.answered);
         let refusal = refusal.map(|denial| kitchen.store_text(Message::Refusal(denial.clone())));
         let details = kitchen.rules().edits_orders().then(|| Box::new(order.describe_details(kitchen.now())));
         let news = News::Items {
-            order: id.clone(),
+            order: order.id.clone(),
             assignment,
             status,
             items,
@@ -154,7 +173,6 @@ pub(super) fn finish_order_change(kitchen: &mut Kitchen, id: &OrderId, refusal: 
         };
         kitchen.feed.push(news, &kitchen.clock);
     }
-    placing::end_order_if_ready(kitchen, id);
 }
 
 pub(super) fn replace_items(
@@ -280,6 +298,7 @@ pub(super) fn rewrite_items(
     let prices = kitchen.orders.get(id).map(|order| kitchen.list_prices(order));
     if let Some((order, prices)) = kitchen.orders.get_mut(id).zip(prices) {
         order.prices = prices;
+        order.allergy.align(&order.list_items());
     }
     kitchen.orders.index_sides(id);
     kitchen.event(Event::OrderAmended { order: id.clone(), pizzas });

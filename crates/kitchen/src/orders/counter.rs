@@ -1,6 +1,7 @@
 //! Finds and changes the orders that have not been handed out. Since rules version 10.
 //!
-//! A READY order is in the archive, which can't be searched by dish, so the latest of these orders are listed in the state.
+//! A READY order is in the archive, which can't be searched by dish, so the latest of these orders are listed in the state. So are
+//! those that a guest with an allergy has received in the last day.
 
 use std::collections::BTreeSet;
 
@@ -14,6 +15,8 @@ use crate::{Archive, ArchivedOrder, Kitchen, Order, OrderId, OrderStatus, Recipe
 
 /// Maximum number of listed orders. Some kitchens never record a hand-out.
 const LISTED_MAX: usize = 500;
+/// Time for which a served guest is warned of an added allergen, in milliseconds. A later change is more likely a new recipe.
+const SERVED_MS: u64 = 24 * 3_600_000;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Counter {
@@ -27,6 +30,15 @@ pub(crate) struct Listed {
     recipes: BTreeSet<RecipeId>,
     #[serde(default)]
     daily_number: u32,
+    /// Time of the hand-out, in milliseconds since 1970. Since rules version 11.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    served_wall: Option<u64>,
+}
+
+impl Listed {
+    fn has_expired(&self, wall: u64) -> bool {
+        self.served_wall.is_some_and(|served_wall| wall > served_wall + SERVED_MS)
+    }
 }
 
 owns_rows!(Counter, OrderId, Listed);
@@ -40,11 +52,15 @@ impl Kitchen {
 
 impl Counter {
     pub(super) fn list_numbers(&self) -> impl Iterator<Item = (&OrderId, u32)> {
-        self.iter().map(|(id, listed)| (id, listed.daily_number))
+        self.iter().filter(|(_, listed)| listed.served_wall.is_none()).map(|(id, listed)| (id, listed.daily_number))
     }
 
-    pub(super) fn list_with_any(&self, recipes: &BTreeSet<RecipeId>) -> Vec<OrderId> {
-        self.iter().filter(|(_, listed)| !listed.recipes.is_disjoint(recipes)).map(|(id, _)| id.clone()).collect()
+    pub(super) fn list_with_any(&self, recipes: &BTreeSet<RecipeId>, wall: u64) -> Vec<OrderId> {
+        // A served dish may have a topping that only other dishes still offer.
+        let has_any = |listed: &Listed| {
+            (listed.served_wall.is_some() || !listed.recipes.is_disjoint(recipes)) && !listed.has_expired(wall)
+        };
+        self.iter().filter(|(_, listed)| has_any(listed)).map(|(id, _)| id.clone()).collect()
     }
 }
 
@@ -56,9 +72,17 @@ impl Order {
 }
 
 pub(super) fn note_status(kitchen: &mut Kitchen, order: &Order) {
-    if order.status != OrderStatus::Ready || !kitchen.rules().knows_allergies() {
+    let is_served = order.status == OrderStatus::Collected && !order.allergy.avoid.is_empty();
+    let served_wall = (is_served && kitchen.rules().corrects_every_copy()).then(|| kitchen.wall());
+    if (order.status != OrderStatus::Ready && served_wall.is_none()) || !kitchen.rules().knows_allergies() {
         kitchen.counter.rows.remove(&order.id);
         return;
+    }
+    if let Some(wall) = served_wall {
+        let expired = kitchen.counter.iter().filter(|(_, listed)| listed.has_expired(wall));
+        for id in expired.map(|(id, _)| id.clone()).collect::<Vec<_>>() {
+            kitchen.counter.rows.remove(&id);
+        }
     }
     if kitchen.counter.len() >= LISTED_MAX
         && let Some(oldest) = kitchen.counter.iter().min_by_key(|(_, listed)| listed.index).map(|(id, _)| id.clone())
@@ -67,7 +91,7 @@ pub(super) fn note_status(kitchen: &mut Kitchen, order: &Order) {
     }
     let items = order.items.iter().chain(order.sides.iter().map(|side| &side.item));
     let recipes = items.map(|item| item.recipe.clone()).collect();
-    let listed = Listed { index: kitchen.index(), recipes, daily_number: order.daily_number };
+    let listed = Listed { index: kitchen.index(), recipes, daily_number: order.daily_number, served_wall };
     kitchen.counter.rows.insert(order.id.clone(), listed);
 }
 

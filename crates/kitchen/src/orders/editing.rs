@@ -25,6 +25,12 @@ pub struct Edit {
     /// The caller's decision to accept all conflicts with the allergy. Since rules version 10.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub consent: Option<crate::order::RemakeRequest>,
+    /// If not empty, `consent` covers only these conflicts. This field and the next were added in rules version 11.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub shown_conflicts: std::collections::BTreeSet<crate::allergens::Conflict>,
+    /// For each of `items`, the allergens that its guest avoids.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub avoid_by_item: Vec<crate::dish::Allergens>,
 }
 
 /// The time of an order. The fields have the same meaning as in `NewOrder`.
@@ -51,9 +57,13 @@ pub(super) fn edit_locally(
 ) -> Result<Reply, Denial> {
     allergies::check_edit(kitchen, order, edit)?;
     let reply = edit_order(kitchen, order, edit, Source::Local, archive)?;
-    let is_added = allergies::add_allergy(kitchen, &order.id, &edit.allergy, archive);
-    let is_accepted =
-        edit.consent.as_ref().is_some_and(|word| allergies::accept_all(kitchen, &order.id, word, archive));
+    let restated =
+        Some(allergies::restate_allergy(order, edit)).filter(|new| new.exemptions != order.allergy.exemptions);
+    let mut added = restated.unwrap_or_else(|| edit.allergy.clone());
+    added.avoid.extend(edit.avoid_by_item.iter().flatten().cloned());
+    let is_added = allergies::add_allergy(kitchen, &order.id, &added, archive);
+    let record = |word| allergies::record_consent(kitchen, &order.id, (word, &edit.shown_conflicts), archive);
+    let is_accepted = edit.consent.as_ref().is_some_and(record);
     Ok(if is_added || is_accepted { Reply::Done } else { reply })
 }
 
@@ -85,7 +95,11 @@ pub(super) fn edit_order(
         Some(time) => move_order(kitchen, order, items, time, source)?,
         None => drop(changes::replace_items(kitchen, order, items, None)?),
     }
+    let is_local = source == Source::Local && order.assignment.is_some() && kitchen.rules().reads_notes();
     counter::update_order(kitchen, &order.id, archive, |edited| {
+        if *note != order.note {
+            edited.changes.is_note_local = is_local;
+        }
         edited.changes.placed_details.get_or_insert_with(|| Box::new(order.describe_details(order.placed_at)));
         (edited.note, edited.ticket) = (note.clone(), ticket.clone());
     });

@@ -89,7 +89,8 @@ fn has_expired(kitchen: &Kitchen, early: &EarlyCancellation) -> bool {
 }
 
 fn find_difference(known: &Order, new: &NewOrder, age_ms: Millis) -> Option<&'static str> {
-    if !new.allergy.avoid.is_subset(&known.allergy.avoid) {
+    let is_edited = known.changes.placed.is_some() && new.allergy.avoid.is_subset(&known.allergy.avoid);
+    if !is_edited && !known.allergy.includes(&new.allergy, &new.items) {
         return Some("avoid_allergens");
     }
     // A retry may arrive after the order has been changed, so also accept the original items and details.

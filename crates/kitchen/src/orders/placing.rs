@@ -37,8 +37,9 @@ pub(crate) fn place_order(
     allergies::check_new_order(kitchen, new)?;
     add_order(kitchen, new, None, placed_by.clone());
     if let Some(word) = &new.consent {
-        allergies::accept_all(kitchen, &new.id, word, archive);
+        allergies::record_consent(kitchen, &new.id, (word, &new.shown_conflicts), archive);
     }
+    allergies::follow_notes(kitchen, &new.id, archive);
     if let Some(reason) = identity::take_early_cancellation(kitchen, &new.id, placed_by) {
         cancel_order(kitchen, &new.id, &reason, archive)?;
     }

@@ -39,6 +39,8 @@ impl Question {
             | Self::Refill(_)
             | Self::AllergenRemoved(_)
             | Self::AllergenAdded(_)
+            | Self::AllergyUnread { .. }
+            | Self::AllergenServed { .. }
             | Self::PizzaTakenOut { .. }
             | Self::AllergyConflict { .. }
             | Self::MenuRestored { .. }

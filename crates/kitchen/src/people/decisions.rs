@@ -40,6 +40,8 @@ impl Question {
             | Self::Refill(_)
             | Self::AllergenRemoved(_)
             | Self::AllergenAdded(_)
+            | Self::AllergyUnread { .. }
+            | Self::AllergenServed { .. }
             | Self::MenuRestored { .. }
             | Self::PizzaFell { .. }
             | Self::RobotInTheWay { .. }

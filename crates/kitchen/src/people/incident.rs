@@ -100,6 +100,10 @@ pub enum Question {
     AllergenAdded(crate::orders::allergies::AddedAllergens),
     /// A pizza with a good bake has left an oven that no robot could unload. Since rules version 10.
     PizzaTakenOut { pizza: PizzaId, place: Place },
+    /// A guest's words about an allergy are not understood, so the order can't be handed out. Since rules version 11.
+    AllergyUnread { order: OrderId, words: BTreeSet<String> },
+    /// A guest has received a dish that has since gained an allergen which they avoid. Since rules version 11.
+    AllergenServed { order: OrderId, conflicts: BTreeSet<Conflict> },
 }
 
 /// The facts by which staff know an order or a pizza. An incident keeps them, because it can outlast the order.
@@ -187,6 +191,14 @@ impl Question {
             ),
             Self::PizzaTakenOut { pizza, place } => format!(
                 "Pizza {pizza} was taken out of {place} in time. Choose `good` if you have packed it, or `bad` if it is thrown away"
+            ),
+            // This text reaches logs and alerts, so it lacks the guest's words.
+            Self::AllergyUnread { order, .. } => format!(
+                "The guest of order {order} has written about an allergy. Read their words, check the dishes, then choose `resolved`"
+            ),
+            Self::AllergenServed { order, conflicts } => format!(
+                "Order {order} has been handed out to a guest with an allergy, but {}. Warn them now, then choose `resolved`",
+                describe_conflicts(conflicts)
             ),
             Self::AllergenAdded(added) => added.describe(),
             Self::Refill(refill) => refill.describe(),

@@ -102,6 +102,8 @@ pub(crate) fn close_incidents_about(kitchen: &mut Kitchen, id: PizzaId, ending: 
         | Question::Refill(_)
         | Question::AllergenRemoved(_)
         | Question::AllergenAdded(_)
+        | Question::AllergyUnread { .. }
+        | Question::AllergenServed { .. }
         | Question::AllergyConflict { .. }
         | Question::MenuRestored { .. }
         | Question::RobotInTheWay { .. }
@@ -167,6 +169,9 @@ pub(crate) fn decide_incident(
         }
         Question::AllergyConflict { order, conflicts } => {
             orders::allergies::follow_decision(kitchen, (order, conflicts), decision, &word, archive)
+        }
+        Question::AllergyUnread { order, words } => {
+            orders::allergies::settle_words(kitchen, (order, words), &word, archive)
         }
         Question::Cleaning { device, .. } => drop(devices::confirm_cleaning(kitchen, device, &word)?),
         _ => follow_decision(kitchen, &question, decision),

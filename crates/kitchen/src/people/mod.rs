@@ -53,7 +53,11 @@ impl Incidents {
         let is_kept = |incident: &&Incident| {
             matches!(
                 incident.question,
-                Question::AllergenRemoved(_) | Question::AllergenAdded(_) | Question::AllergyConflict { .. }
+                Question::AllergenRemoved(_)
+                    | Question::AllergenAdded(_)
+                    | Question::AllergyUnread { .. }
+                    | Question::AllergenServed { .. }
+                    | Question::AllergyConflict { .. }
             )
         };
         let kept: Vec<Incident> = self.open().filter(is_kept).cloned().collect();

@@ -20,7 +20,7 @@ pub enum Urgency {
     New,
     /// Staff must be reminded.
     Waiting,
-    /// The question has stopped a device for so long that it is an alarm.
+    /// The question has stopped a device for so long that it is an alarm, or a guest is in danger.
     Overdue,
 }
 
@@ -45,6 +45,8 @@ impl Question {
             | Self::HoldingLimit { .. }
             | Self::AllergenRemoved(_)
             | Self::AllergenAdded(_)
+            | Self::AllergyUnread { .. }
+            | Self::AllergenServed { .. }
             | Self::PizzaTakenOut { .. }
             | Self::AllergyConflict { .. }
             | Self::MenuRestored { .. }
@@ -67,6 +69,7 @@ impl Question {
 
 pub(crate) fn measure_urgency(kitchen: &Kitchen, incident: &Incident, now: Millis) -> Urgency {
     match now.saturating_sub(incident.raised_at) {
+        _ if matches!(incident.question, Question::AllergenServed { .. }) => Urgency::Overdue,
         ..REMIND_MS => Urgency::New,
         ESCALATE_BLOCKING_MS.. if stops_work(kitchen, &incident.question) => Urgency::Overdue,
         _ => Urgency::Waiting,

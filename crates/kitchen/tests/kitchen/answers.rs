@@ -42,9 +42,11 @@ impl Line {
             Question::NoOven(_) => Decision::GiveUp,
             Question::HoldingLimit { .. } | Question::AllergyConflict { .. } => Decision::HandOut,
             Question::Cleaning { .. } => Decision::Cleaned,
-            Question::AllergenRemoved(_) | Question::AllergenAdded(_) | Question::MenuRestored { .. } => {
-                Decision::Resolved
-            }
+            Question::AllergenRemoved(_)
+            | Question::AllergenAdded(_)
+            | Question::AllergyUnread { .. }
+            | Question::AllergenServed { .. }
+            | Question::MenuRestored { .. } => Decision::Resolved,
             Question::RemoveFromCounter { pizza } => {
                 self.world.counter.retain(|p| p != pizza);
                 Decision::Resolved

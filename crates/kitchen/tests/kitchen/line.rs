@@ -63,6 +63,9 @@ pub fn quick(id: &str, gate: Gate) -> Recipe {
         allergens_unconfirmed: false,
         allergen_details: Default::default(),
         option_allergen_details: Default::default(),
+        free_of: None,
+        option_free_of: Default::default(),
+        allergen_law: None,
     }
 }
 

@@ -57,6 +57,7 @@ mod scenarios;
 mod script;
 mod sides;
 mod standstills;
+mod stated_allergens;
 mod stopped_robots;
 mod stored_texts;
 mod stranded;

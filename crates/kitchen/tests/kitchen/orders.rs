@@ -150,6 +150,7 @@ fn orders_start_by_priority_and_then_by_promised_time() {
         let new = NewOrder {
             allergy: Default::default(),
             consent: None,
+            shown_conflicts: Default::default(),
             id,
             items,
             note: String::new(),

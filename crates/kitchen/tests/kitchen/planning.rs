@@ -19,6 +19,7 @@ fn place(line: &mut Line, id: &str, items: &[&str], promise_ms: u64) -> Reply {
     let new = NewOrder {
         allergy: Default::default(),
         consent: None,
+        shown_conflicts: Default::default(),
         id,
         items: ids(items).into_iter().map(Into::into).collect(),
         note: String::new(),

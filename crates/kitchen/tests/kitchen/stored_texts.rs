@@ -5,7 +5,9 @@ use std::fmt;
 
 use brigade_kitchen::food_safety::KeptRecord;
 use brigade_kitchen::rows::{self, InMemory};
-use brigade_kitchen::{AuditRecord, DeviceKind, Kitchen, Reply, Role, Rules, audit, food_safety, order, render_text};
+use brigade_kitchen::{
+    AuditRecord, DeviceKind, Entry, Kitchen, Reply, Role, Rules, audit, food_safety, order, render_text,
+};
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
 use crate::line::Line;
@@ -64,8 +66,8 @@ fn list_strings(encoded: &[u8]) -> BTreeSet<String> {
 }
 
 /// Returns the strings that the script stores in rows and events, except for those that it has sent itself.
-fn list_stored_strings(rules: Rules) -> BTreeSet<String> {
-    let (log, mut stored) = (play_script(rules).log, BTreeSet::new());
+fn list_stored_strings(log: &[Entry]) -> BTreeSet<String> {
+    let mut stored = BTreeSet::new();
     let (mut kitchen, mut archive) = (Kitchen::default(), InMemory::default());
     for (entry, index) in log.iter().zip(1..) {
         let applied = kitchen.apply(index, entry, &archive);
@@ -95,21 +97,24 @@ fn is_sentence(text: &str) -> bool {
 
 #[test]
 fn newest_rules_store_no_sentence_and_every_code_renders() {
+    let log = play_script(Rules::NEWEST).log;
     let (codes, mut others): (Vec<_>, Vec<_>) =
-        list_stored_strings(Rules::NEWEST).into_iter().partition(|text| text.starts_with(MARKER));
+        list_stored_strings(&log).into_iter().partition(|text| text.starts_with(MARKER));
     assert!(codes.len() > 100, "{codes:?}");
     for code in codes {
         assert!(!render_text(&code).contains([MARKER, '{']), "{code:?} is not readable");
         others.extend(serde_json::from_str::<Strings>(&code[1..]).expect("a code is JSON").0);
     }
-    others.retain(|text| is_sentence(text));
+    // A code may quote a guest.
+    let sent = list_strings(&rows::encode(&log));
+    others.retain(|text| is_sentence(text) && !sent.contains(text));
     assert!(others.is_empty(), "add a variant in `message` for each of these: {others:#?}");
 }
 
 #[test]
 fn released_rules_store_sentences_and_no_code() {
     for rules in [Rules(2), Rules(5), Rules(7)] {
-        let stored = list_stored_strings(rules);
+        let stored = list_stored_strings(&play_script(rules).log);
         assert_eq!(stored.iter().find(|text| text.contains(MARKER)), None, "rules version {rules}");
         assert!(stored.iter().filter(|text| is_sentence(text)).count() > 30, "rules version {rules}");
     }

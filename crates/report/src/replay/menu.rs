@@ -113,6 +113,9 @@ fn measure_recipe(number: usize, recipe: Recipe, steps: &[&Step]) -> Recipe {
         allergens_unconfirmed: false,
         allergen_details: Default::default(),
         option_allergen_details: Default::default(),
+        free_of: None,
+        option_free_of: Default::default(),
+        allergen_law: None,
         ..recipe
     }
 }

@@ -46,6 +46,7 @@ impl Simulation {
         let mut new = NewOrder {
             allergy: Default::default(),
             consent: None,
+            shown_conflicts: Default::default(),
             id,
             items,
             note: String::new(),
@@ -222,6 +223,8 @@ impl Simulation {
             | Question::ColdOven { .. }
             | Question::AllergenRemoved(_)
             | Question::AllergenAdded(_)
+            | Question::AllergyUnread { .. }
+            | Question::AllergenServed { .. }
             | Question::MenuRestored { .. }
             | Question::RemoveFromCounter { .. } => Decision::Resolved,
         }

@@ -8,7 +8,7 @@ use crate::dish::Allergens;
 use crate::incident::Subject;
 use crate::message::Ending;
 use crate::orders::counter;
-use crate::{Archive, Incident, Kitchen, Order, OrderId, Question, Recipe, RecipeId, people};
+use crate::{Archive, Incident, Kitchen, Order, OrderId, OrderStatus, Question, Recipe, RecipeId, people};
 
 /// Maximum length of each list in the question, so that its row and its event stay small.
 const NAMED_MAX: usize = 30;
@@ -83,8 +83,12 @@ pub(crate) fn spread_added_allergens(kitchen: &mut Kitchen, archive: &dyn Archiv
     let with_allergy = kitchen.orders.values().filter(|order| !order.allergy.is_empty());
     kitchen.scratch.allergies.orders.extend(with_allergy.map(|order| order.id.clone()));
     let mut added = std::mem::take(&mut kitchen.scratch.allergies.added);
-    for id in kitchen.counter.list_with_any(&recipes) {
-        let Some(mut ready) = counter::find_ready(kitchen, &id, archive) else { continue };
+    for id in kitchen.counter.list_with_any(&recipes, kitchen.wall()) {
+        let Some(mut ready) = counter::find_closed(kitchen, &id, archive) else { continue };
+        if ready.order.status == OrderStatus::Collected {
+            super::served::warn_served_guest(kitchen, ready);
+            continue;
+        }
         let before = ready.list_statements();
         kitchen.update_allergens(&mut ready);
         let after = ready.list_statements();

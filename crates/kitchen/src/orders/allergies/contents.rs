@@ -1,6 +1,6 @@
 //! The allergens of ordered items, and their conflicts with an allergy. The state machine and the API's views use these.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +8,7 @@ use crate::allergens::{AllergenDetails, Allergy, Conflict, Statement};
 use crate::dish::Allergens;
 use crate::item::{Choice, Part, Quantity};
 use crate::orders::sides::Side;
-use crate::{ArchivedOrder, Item, Kitchen, Order, OrderStatus, Pizza, Recipe};
+use crate::{ArchivedOrder, Item, Kitchen, Order, OrderStatus, Pizza, Recipe, legacy};
 
 /// The parts of a pizza's or a side's `Statement` that are not in its list of allergens.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -16,6 +16,16 @@ use crate::{ArchivedOrder, Item, Kitchen, Order, OrderStatus, Pizza, Recipe};
 pub struct AllergenRemarks {
     details: AllergenDetails,
     is_unconfirmed: bool,
+}
+
+/// An item of an order, compared with the allergy of the guest who gets it.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct JudgedItem {
+    pub statement: Statement,
+    pub avoided: Allergens,
+    /// Includes the accepted ones.
+    pub conflicts: Vec<Conflict>,
 }
 
 type Stored = (Allergens, Option<Box<AllergenRemarks>>);
@@ -51,12 +61,19 @@ impl ArchivedOrder {
 }
 
 impl Kitchen {
-    /// Adds the present recipe's allergens to those with which an item was made.
+    /// Adds the present recipe's allergens to those with which an item was made. Only the recipe says which ones are unknown.
     fn extend_statement(&self, item: &Item, mut made: Statement) -> Statement {
-        let Some(recipe) = self.recipes.get(&item.recipe) else { return made };
+        let Some(recipe) = self.recipes.get(&item.recipe) else { return made.with_free_of(&Allergens::new()) };
         // A confirmation says nothing about a topping that has left the menu.
         made.is_unconfirmed &= recipe.find_unknown_option(item).is_some();
         made.merge(&recipe.state_item_allergens(item));
+        for choice in item.options.iter().filter(|choice| choice.is_added() && !recipe.options.contains_key(&choice.id))
+        {
+            // The dish no longer offers this topping, so only other dishes can have its corrections.
+            let others = self.recipes().filter(|_| self.rules().corrects_every_copy());
+            others.filter_map(|other| other.state_option_allergens(&choice.id)).for_each(|own| made.merge(&own));
+            made = made.with_free_of(&Allergens::new());
+        }
         made
     }
 
@@ -82,17 +99,64 @@ impl Kitchen {
     /// Adds the allergens of the present recipes to a READY order. Its row lacks them if the order is too old for the list in `counter`.
     pub fn update_allergens(&self, closed: &mut ArchivedOrder) {
         if closed.order.status == OrderStatus::Ready && self.rules().knows_allergies() {
-            closed.pizzas.iter_mut().for_each(|pizza| self.extend_pizza(pizza));
-            closed.order.sides.iter_mut().for_each(|side| self.extend_side(side));
+            self.add_present_allergens(closed);
         }
+    }
+
+    /// Like `update_allergens`, also for an order that has been handed out.
+    pub fn add_present_allergens(&self, closed: &mut ArchivedOrder) {
+        closed.pizzas.iter_mut().for_each(|pizza| self.extend_pizza(pizza));
+        closed.order.sides.iter_mut().for_each(|side| self.extend_side(side));
     }
 
     /// Returns the conflicts of one item, including the accepted ones. `made` has the allergens with which it was made.
     pub fn list_item_conflicts(&self, allergy: &Allergy, item: &Item, made: Statement) -> Vec<Conflict> {
-        let is_undeclared = |recipe: &Recipe| recipe.state_allergens().is_undeclared(recipe.kind);
-        let mut statement = self.extend_statement(item, made);
-        statement.is_unconfirmed |= self.recipes.get(&item.recipe).is_some_and(is_undeclared);
-        allergy.list_conflicts(item, &statement)
+        self.compare_statement(allergy, item, self.extend_statement(item, made), self.recipes.get(&item.recipe))
+    }
+
+    /// `dish` is None for the statement about a topping by itself.
+    pub(super) fn compare_statement(
+        &self,
+        allergy: &Allergy,
+        item: &Item,
+        own: Statement,
+        dish: Option<&Recipe>,
+    ) -> Vec<Conflict> {
+        match self.rules().doubts_unstated() {
+            true => allergy.list_conflicts(item, &own),
+            false => legacy::allergies::list_conflicts(allergy, item, own, dish),
+        }
+    }
+
+    pub(super) fn is_accepted(&self, allergy: &Allergy, conflict: &Conflict) -> bool {
+        match self.rules().doubts_unstated() {
+            true => allergy.has_accepted(conflict),
+            false => legacy::allergies::has_accepted(allergy, conflict),
+        }
+    }
+
+    /// Compares each item of an order with its guest's allergy, in the order of `Order::list_items`.
+    pub fn judge_items<'a>(&self, order: &Order, pizzas: impl IntoIterator<Item = &'a Pizza>) -> Vec<JudgedItem> {
+        let pizzas: BTreeMap<_, _> = pizzas.into_iter().map(|pizza| (pizza.id, pizza)).collect();
+        // A discarded pizza may have no row.
+        let made = order.pizzas.iter().map(|id| pizzas.get(id).map(|pizza| pizza.state_allergens()));
+        let made = made.chain(order.sides.iter().map(|side| Some(side.state_allergens())));
+        let items = order.list_items();
+        let judge = |((item, made), avoided): ((&Item, Option<Statement>), Allergens)| {
+            let allergy = Allergy::new(avoided);
+            let present = self.extend_statement(item, made.clone().unwrap_or_default());
+            let compare = |_| self.compare_statement(&allergy, item, present.clone(), self.recipes.get(&item.recipe));
+            let conflicts = made.as_ref().map(compare).unwrap_or_default();
+            let mut statement = made.unwrap_or_else(|| present.clone());
+            statement.unknown = if self.rules().doubts_unstated() { present.unknown } else { Allergens::new() };
+            JudgedItem { statement, avoided: allergy.avoid, conflicts }
+        };
+        items.iter().zip(made).zip(order.allergy.list_avoided(&items)).map(judge).collect()
+    }
+
+    /// Like `judge_items`, for one pizza. Returns None if it has left the order.
+    pub fn judge_pizza(&self, order: &Order, pizza: &Pizza) -> Option<JudgedItem> {
+        self.judge_items(order, [pizza]).into_iter().nth(order.find_position(pizza.id)?)
     }
 
     /// Returns the conflicts of an order under the present recipes, including the accepted ones.
@@ -100,9 +164,7 @@ impl Kitchen {
         if order.allergy.is_empty() {
             return BTreeSet::new();
         }
-        let sides = order.sides.iter().map(|side| (side.item.clone(), side.state_allergens()));
-        let items = pizzas.into_iter().map(|pizza| (pizza.item(), pizza.state_allergens())).chain(sides);
-        items.flat_map(|(item, made)| self.list_item_conflicts(&order.allergy, &item, made)).collect()
+        self.judge_items(order, pizzas).into_iter().flat_map(|judged| judged.conflicts).collect()
     }
 
     /// Returns the conflicts of each plain dish on the menu, and of each topping by itself.
@@ -111,9 +173,10 @@ impl Kitchen {
         for recipe in self.recipes() {
             let mut item = Item::from(recipe.id.clone());
             conflicts.extend(self.list_item_conflicts(allergy, &item, Statement::default()));
-            for id in recipe.options.keys() {
+            for (id, _) in recipe.options.iter().filter(|(_, option)| option.quantity_max > 0) {
                 item.options = vec![Choice { id: id.clone(), quantity: Quantity::default(), part: Part::Whole }];
-                conflicts.extend(allergy.list_conflicts(&item, &recipe.state_option_allergens(id).unwrap_or_default()));
+                let own = recipe.state_option_allergens(id).unwrap_or_default();
+                conflicts.extend(self.compare_statement(allergy, &item, own, None));
             }
         }
         conflicts

@@ -3,23 +3,29 @@
 //! Conflicts are computed, never stored with the order. `check_hand_out` therefore holds even if a question is missing or has expired.
 
 mod additions;
+mod consent;
 mod contents;
+mod notes;
 mod questions;
+mod served;
 
 pub use additions::AddedAllergens;
-pub use contents::AllergenRemarks;
+pub use contents::{AllergenRemarks, JudgedItem};
 
 pub(super) use additions::note_contents;
 pub(crate) use additions::{note_recipe, spread_added_allergens};
+pub(super) use consent::{check_edit, check_new_order, record_consent, restate_allergy};
+pub(super) use notes::keep_staff_note;
+pub(crate) use notes::{follow_notes, settle_words};
 pub(crate) use questions::{check_decision, follow_decision, review_allergies};
 
 use std::collections::BTreeSet;
 
-use super::{changes, counter};
+use super::counter;
 use crate::allergens::{Allergy, Conflict};
-use crate::message::{Denial, Hint};
+use crate::message::Denial;
 use crate::order::RemakeRequest;
-use crate::{Archive, ArchivedOrder, Edit, Event, Item, Kitchen, NewOrder, Order, OrderId, RecipeId, Refusal};
+use crate::{Archive, ArchivedOrder, Event, Kitchen, Order, OrderId, RecipeId, Refusal, legacy};
 
 /// Maximum number of conflicts in a refusal or a question, so that its row stays small. A later question names the others.
 const NAMED_MAX: usize = 50;
@@ -45,16 +51,9 @@ impl Pending {
     }
 }
 
-/// Returns the conflicts without a decision that these items would have if they were made now.
-fn list_new_conflicts(kitchen: &Kitchen, allergy: &Allergy, items: &[Item]) -> BTreeSet<Conflict> {
-    let items = items.iter().filter(|_| !allergy.is_empty());
-    let conflicts = items.flat_map(|item| kitchen.list_item_conflicts(allergy, item, Default::default()));
-    conflicts.filter(|conflict| !allergy.has_accepted(conflict)).collect()
-}
-
 fn list_undecided(kitchen: &Kitchen, ArchivedOrder { order, pizzas }: &ArchivedOrder) -> BTreeSet<Conflict> {
     let mut conflicts = kitchen.list_conflicts(order, pizzas);
-    conflicts.retain(|conflict| !order.allergy.has_accepted(conflict));
+    conflicts.retain(|conflict| !kitchen.is_accepted(&order.allergy, conflict));
     conflicts
 }
 
@@ -63,39 +62,25 @@ fn refuse_conflicts(conflicts: BTreeSet<Conflict>, is_hand_out: bool) -> Result<
     if conflicts.is_empty() { Ok(()) } else { Err(Refusal::AllergenConflict { conflicts, is_hand_out }.into()) }
 }
 
-/// Refuses a local order whose conflicts its caller does not accept.
-pub(super) fn check_new_order(kitchen: &Kitchen, new: &NewOrder) -> Result<(), Denial> {
-    match new.consent {
-        Some(_) => Ok(()),
-        None => refuse_conflicts(list_new_conflicts(kitchen, &new.allergy, &new.items), false),
-    }
-}
-
-/// Refuses a local edit that adds an item with a conflict. A new allergy alone is a fact, and is refused only if it comes too late.
-pub(super) fn check_edit(kitchen: &Kitchen, order: &Order, edit: &Edit) -> Result<(), Denial> {
-    let mut allergy = order.allergy.clone();
-    if allergy.merge(&edit.allergy) && !order.awaits_hand_out() {
-        return Err(changes::refuse(order, Hint::TooLateForAllergy));
-    }
-    let is_checked = edit.consent.is_none() && !allergy.is_empty() && order.status.is_open();
-    let Some(items) = edit.items.as_ref().filter(|_| is_checked) else { return Ok(()) };
-    let (_, added) = changes::compare_items(kitchen, order, items);
-    refuse_conflicts(list_new_conflicts(kitchen, &allergy, &added), false)
-}
-
 /// Refuses to hand out an order that has a conflict, and has staff asked again if their question has expired.
 pub(super) fn check_hand_out(kitchen: &mut Kitchen, ready: &mut ArchivedOrder) -> Result<(), Denial> {
     kitchen.scratch.allergies.request_review(&ready.order);
     kitchen.update_allergens(ready);
-    refuse_conflicts(list_undecided(kitchen, ready), true)
+    refuse_conflicts(list_undecided(kitchen, ready), true)?;
+    if ready.order.allergy.unread.is_empty() {
+        return Ok(());
+    }
+    Err(Refusal::AllergyUnread { order: ready.order.id.clone() }.into())
 }
 
 /// Adds allergens and decisions to an order that has not been handed out. Returns true if any was new.
 pub(crate) fn add_allergy(kitchen: &mut Kitchen, id: &OrderId, allergy: &Allergy, archive: &dyn Archive) -> bool {
     let mut pizzas = None;
+    let merge = if kitchen.rules().doubts_unstated() { Allergy::merge } else { legacy::allergies::merge };
     if !allergy.is_empty() {
         counter::update_order(kitchen, id, archive, |order| {
-            pizzas = order.allergy.merge(allergy).then_some(order.items.len())
+            pizzas = merge(&mut order.allergy, allergy).then_some(order.items.len());
+            order.allergy.align(&order.list_items());
         });
     }
     let Some(pizzas) = pizzas else { return false };
@@ -105,13 +90,6 @@ pub(crate) fn add_allergy(kitchen: &mut Kitchen, id: &OrderId, allergy: &Allergy
         kitchen.event(event);
     }
     true
-}
-
-/// Accepts all conflicts that an order has now. Returns true if any had no decision yet.
-pub(super) fn accept_all(kitchen: &mut Kitchen, id: &OrderId, word: &RemakeRequest, archive: &dyn Archive) -> bool {
-    let waiting = counter::copy_waiting(kitchen, id, archive);
-    let conflicts = waiting.map(|waiting| list_undecided(kitchen, &waiting)).unwrap_or_default();
-    !conflicts.is_empty() && accept_conflicts(kitchen, id, conflicts, word, archive)
 }
 
 fn accept_conflicts(

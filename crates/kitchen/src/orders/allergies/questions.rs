@@ -1,23 +1,24 @@
 //! Asks staff about an order's conflicts, and follows their decision. An order has at most one such question.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::{NAMED_MAX, accept_conflicts, list_new_conflicts, list_undecided};
-use crate::allergens::{Conflict, Statement};
+use super::{NAMED_MAX, accept_conflicts, list_undecided, notes};
+use crate::allergens::{Allergy, Conflict, Statement};
 use crate::incident::Subject;
 use crate::item::Choice;
 use crate::message::{Denial, Ending, Hint, OrderReason};
 use crate::order::RemakeRequest;
 use crate::orders::{changes, counter, holding, lifecycle, placing, reopening};
 use crate::{
-    Archive, ArchivedOrder, Decision, DiscardReason, Incident, Item, Kitchen, Order, OrderId, OrderStatus, Pizza,
-    PizzaId, Question, people,
+    Archive, ArchivedOrder, Decision, DiscardReason, Incident, Item, Kitchen, OrderId, OrderStatus, PizzaId, Question,
+    people,
 };
 
 /// Raises, replaces or closes the question of each order that the entry has changed.
 pub(crate) fn review_allergies(kitchen: &mut Kitchen, archive: &dyn Archive) {
     for id in std::mem::take(&mut kitchen.scratch.allergies.orders) {
         let waiting = counter::copy_waiting(kitchen, &id, archive);
+        notes::review_words(kitchen, &id, waiting.as_ref().map(|waiting| &waiting.order));
         let undecided = waiting.iter().flat_map(|waiting| list_undecided(kitchen, waiting));
         let conflicts: BTreeSet<_> = undecided.take(NAMED_MAX).collect();
         match find_question(kitchen, &id) {
@@ -46,26 +47,30 @@ fn find_question<'k>(kitchen: &'k Kitchen, id: &OrderId) -> Option<(u64, &'k BTr
     })
 }
 
-fn is_in_conflict(kitchen: &Kitchen, order: &Order, item: &Item, made: Statement) -> bool {
-    kitchen.list_item_conflicts(&order.allergy, item, made).iter().any(|conflict| !order.allergy.has_accepted(conflict))
-}
-
-fn list_conflicting<'o>(kitchen: &Kitchen, ArchivedOrder { order, pizzas }: &'o ArchivedOrder) -> Vec<&'o Pizza> {
-    pizzas.iter().filter(|pizza| is_in_conflict(kitchen, order, &pizza.item(), pizza.state_allergens())).collect()
+/// Returns the items that have a conflict without a decision, each with its position and the allergy of its guest.
+fn list_conflicting(kitchen: &Kitchen, ArchivedOrder { order, pizzas }: &ArchivedOrder) -> BTreeMap<usize, Allergy> {
+    let is_open = |conflict: &Conflict| !kitchen.is_accepted(&order.allergy, conflict);
+    let judged = kitchen.judge_items(order, pizzas).into_iter().enumerate();
+    judged
+        .filter(|(_, own)| own.conflicts.iter().any(is_open))
+        .map(|(at, own)| (at, Allergy::new(own.avoided)))
+        .collect()
 }
 
 /// Returns the pizzas whose conflicts a remake would end, each with its item without the conflicting toppings.
 fn plan_remakes(kitchen: &Kitchen, waiting: &ArchivedOrder) -> Vec<(PizzaId, Item)> {
-    let allergy = &waiting.order.allergy;
-    let plan = |pizza: &Pizza| {
-        let recipe = kitchen.recipes.get(&pizza.recipe)?;
-        let old = pizza.item();
+    let order = &waiting.order;
+    let are_accepted = |conflicts: Vec<Conflict>| conflicts.iter().all(|own| kitchen.is_accepted(&order.allergy, own));
+    let plan = |(at, allergy): (usize, Allergy)| {
+        let old = order.items.get(at)?;
+        let recipe = kitchen.recipes.get(&old.recipe)?;
         let stays = |choice: &&Choice| {
             let own = recipe.state_option_allergens(&choice.id).filter(|_| choice.is_added()).unwrap_or_default();
-            allergy.list_conflicts(&old, &own).iter().all(|conflict| allergy.has_accepted(conflict))
+            are_accepted(kitchen.compare_statement(&allergy, old, own, None))
         };
         let new = Item { options: old.options.iter().filter(stays).cloned().collect(), ..old.clone() };
-        list_new_conflicts(kitchen, allergy, std::slice::from_ref(&new)).is_empty().then_some((pizza.id, new))
+        are_accepted(kitchen.list_item_conflicts(&allergy, &new, Statement::default()))
+            .then_some((order.pizzas[at], new))
     };
     list_conflicting(kitchen, waiting).into_iter().filter_map(plan).collect()
 }
@@ -100,13 +105,14 @@ pub(crate) fn follow_decision(
     }
     let order = &waiting.order;
     let is_remade = *decision == Decision::Remake;
+    let conflicting = list_conflicting(kitchen, &waiting);
     let (removed, added): (Vec<PizzaId>, Vec<Item>) = match is_remade {
         true => plan_remakes(kitchen, &waiting).into_iter().unzip(),
-        false => (list_conflicting(kitchen, &waiting).iter().map(|pizza| pizza.id).collect(), Vec::new()),
+        false => (conflicting.keys().filter_map(|at| order.pizzas.get(*at)).copied().collect(), Vec::new()),
     };
-    let sides = order.sides.iter();
-    let sides = sides.filter(|side| is_remade || !is_in_conflict(kitchen, order, &side.item, side.state_allergens()));
-    let sides: Vec<Item> = sides.map(|side| side.item.clone()).collect();
+    let sides =
+        order.sides.iter().zip(order.pizzas.len()..).filter(|(_, at)| is_remade || !conflicting.contains_key(at));
+    let sides: Vec<Item> = sides.map(|(side, _)| side.item.clone()).collect();
     if order.status == OrderStatus::Ready {
         reopening::reopen_order(kitchen, waiting.clone());
     }

@@ -135,6 +135,8 @@ pub(crate) fn is_about(incident: &Incident, id: PizzaId) -> bool {
         | Question::Refill(_)
         | Question::AllergenRemoved(_)
         | Question::AllergenAdded(_)
+        | Question::AllergyUnread { .. }
+        | Question::AllergenServed { .. }
         | Question::AllergyConflict { .. }
         | Question::MenuRestored { .. }
         | Question::RobotInTheWay { .. }
@@ -282,6 +284,8 @@ fn incident(incident: &Incident) -> String {
         Question::MenuRestored { .. } => "menu-restored",
         Question::AllergyConflict { .. } => "allergy-conflict",
         Question::AllergenAdded(_) => "allergen-added",
+        Question::AllergyUnread { .. } => "allergy-unread",
+        Question::AllergenServed { .. } => "allergen-served",
         Question::PizzaTakenOut { .. } => "taken-out-by-hand",
     };
     let Some(answer) = &incident.answer else { return format!("{} {question}: open", incident.id) };

@@ -76,3 +76,32 @@ pub fn serve_allergic_guests(line: &mut Line) {
         );
     }
 }
+
+pub fn serve_family(line: &mut Line) {
+    use crate::allergens::declare;
+    use crate::allergies::{answer, collect, edit, place, put, with_sauce};
+    if !line.supports(Rules::STATED_ALLERGENS) {
+        return;
+    }
+    let allergen_law = serde_json::from_value(json!("us")).unwrap();
+    put(line, Recipe { allergen_law, ..declare("special", &["gluten"], &["milk"]) });
+    put(line, declare("genovese", &["gluten", "nuts"], &["milk"]));
+    place(line, "unknown", json!(["special"]), &["molluscs"]);
+    let items = json!([with_sauce("special"), "genovese"]);
+    place(line, "family", items.clone(), &[]);
+    let allergy = json!({ "staff_notes": ["regulars"] });
+    edit(
+        line,
+        "family",
+        json!({ "items": items, "avoid_by_item": [["nuts"], []], "allergy": allergy, "note": "Allergies: kiwi, soy" }),
+    );
+    line.until("the order is ready", |line| line.end_of("family").is_some());
+    let answer_all =
+        |line: &mut Line| line.questions().iter().for_each(|open| drop(answer(line, open.id, Decision::Resolved)));
+    collect(line, "family");
+    answer_all(line);
+    collect(line, "family");
+    line.send(json!({ "change_menu": { "remove_recipe": { "recipe": "special" } } }));
+    put(line, declare("genovese", &["gluten", "nuts"], &["milk", "nuts"]));
+    answer_all(line);
+}

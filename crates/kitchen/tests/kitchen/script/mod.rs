@@ -21,7 +21,7 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 33] = [
+const CHAPTERS: [fn(&mut Line); 34] = [
     people::set_up,
     people::manage_tokens_and_webhooks,
     people::enrol,
@@ -44,6 +44,7 @@ const CHAPTERS: [fn(&mut Line); 33] = [
     counter::clean_devices,
     counter::remove_allergens,
     counter::serve_allergic_guests,
+    counter::serve_family,
     absence::leave_kitchen_alone,
     arms::stop_inside_ovens,
     control::stand_still,
