@@ -27,6 +27,9 @@ pub struct Reading {
     pub entries: Vec<ReadEntry>,
     /// True if an allergen has a column of marks.
     pub has_marks: bool,
+    /// True if the file has lists of allergens, and neither the menu nor the request names their `law`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_law: bool,
     /// The first filled rows of the main sheet.
     pub first_rows: Vec<SheetRow>,
     /// The row that has the headings, or most likely has them. 0 if there is none.
@@ -98,6 +101,9 @@ pub struct ReadingQuery {
     pub corrections: Option<String>,
     /// A person has compared the allergens with the unread text. Default: unread text leaves the dishes unconfirmed.
     pub confirm_allergens: bool,
+    /// The law that the menu's lists of allergens follow: `eu` or `us`. It is saved with the menu. Default: the menu's law.
+    #[param(inline)]
+    pub law: Option<brigade_types::allergens::Law>,
 }
 
 impl From<MenuSheetQuery> for ReadingQuery {

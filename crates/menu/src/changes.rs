@@ -9,9 +9,10 @@ use brigade_kitchen::Recipe;
 use brigade_types::allergens::Statement;
 use brigade_types::prices::format_amount;
 
+use crate::coverage::{FREE_OF, OPTION_FREE_OF};
 use crate::document::{Shared, describe_recipe, expand_dish};
 use crate::statements::{DETAILS, OPTION_DETAILS, UNCONFIRMED};
-use crate::values::{format_amounts, format_duration, format_list, read_title};
+use crate::values::{format_amounts, format_duration, format_list, format_tags, read_title};
 use crate::{Menu, list_briefly, name_recipe};
 
 const DIFFERENCES_MAX: usize = 500;
@@ -74,7 +75,7 @@ pub(crate) fn compare_recipes(old: &Recipe, new: &Recipe) -> Vec<Change> {
         new.remove(kind.field());
     }
     for fields in [&mut old, &mut new] {
-        fields.retain(|name, _| name != DETAILS && name != OPTION_DETAILS);
+        fields.retain(|name, _| ![DETAILS, OPTION_DETAILS, FREE_OF, OPTION_FREE_OF].contains(&name.as_str()));
         let gates = fields.remove("gates").unwrap_or_default();
         fields.extend(
             gates.as_object().into_iter().flatten().map(|(step, gate)| (format!("gates.{step}"), gate.clone())),
@@ -84,16 +85,33 @@ pub(crate) fn compare_recipes(old: &Recipe, new: &Recipe) -> Vec<Change> {
     [compare_fields("", &old, &new, currencies), changes].concat()
 }
 
-/// Compares the kinds of allergens and "may contain", for the dish and each topping that it still offers.
+/// Compares the kinds of allergens, "may contain" and the coverage, for the dish and each topping that it still offers.
+///
+/// A change of `free_of` names only the allergens that become unknown, and those that were.
 fn compare_details(old: &Recipe, new: &Recipe) -> Vec<Change> {
+    // A topping that is new has no earlier coverage to compare with.
+    let state_new = |id| {
+        let free = new.state_option_allergens(id).map(|own| own.list_free()).unwrap_or_default();
+        Statement::default().with_free_of(&free)
+    };
     let of_options = new.options.iter().map(|(id, option)| {
-        (option.title.as_str(), [old, new].map(|recipe| recipe.state_option_allergens(id).unwrap_or_default()))
+        (
+            option.title.as_str(),
+            [old, new].map(|recipe| recipe.state_option_allergens(id).unwrap_or_else(|| state_new(id))),
+        )
     });
     let all = [("", [old, new].map(Recipe::state_allergens))].into_iter().chain(of_options);
     let show = |statement: Statement| Statement::new(statement.allergens, statement.details, false).to_string();
-    all.filter(|(_, [before, after])| before.details != after.details)
-        .map(|(part, [before, after])| [part.to_owned(), DETAILS.to_owned(), show(before), show(after)])
-        .collect()
+    let mut changes = Vec::new();
+    for (part, [before, after]) in all {
+        let lost = format_tags(&(&before.list_free() & &after.unknown));
+        let gained = format_tags(&(&after.list_free() & &before.unknown));
+        changes.extend((lost != gained).then(|| [part.to_owned(), FREE_OF.to_owned(), lost, gained]));
+        if before.details != after.details {
+            changes.push([part.to_owned(), DETAILS.to_owned(), show(before), show(after)]);
+        }
+    }
+    changes
 }
 
 /// Returns a size or a topping with all its values, such as `Tuna (1.50 EUR, allergens fish)`.
@@ -115,8 +133,20 @@ fn describe_field(name: &str, value: &Value, currency: &str) -> Option<String> {
 
 /// Returns what a dish has besides its name, kind, category, price and allergens: its own values, then each size and each topping.
 pub fn describe_details(dish: &Fields, document: &MenuDocument) -> Vec<(&'static str, String)> {
-    const SUMMARISED: [&str; 10] =
-        [DETAILS, OPTION_DETAILS, UNCONFIRMED, "title", "kind", "category", "price", "allergens", "sizes", "options"];
+    const SUMMARISED: [&str; 12] = [
+        DETAILS,
+        OPTION_DETAILS,
+        FREE_OF,
+        OPTION_FREE_OF,
+        UNCONFIRMED,
+        "title",
+        "kind",
+        "category",
+        "price",
+        "allergens",
+        "sizes",
+        "options",
+    ];
     let dish = expand_dish(dish, document);
     let currency = dish.get("price").and_then(|price| price["currency"].as_str()).unwrap_or_default();
     let own = dish.iter().filter(|(name, _)| !SUMMARISED.contains(&name.as_str()));

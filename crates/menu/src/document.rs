@@ -63,10 +63,16 @@ pub(crate) fn describe_dishes(menu: &Menu, revision: u64, describe: impl Fn(&Rec
     MenuDocumentView { revision, currency, defaults: find_defaults(&menu), menu, warnings: Vec::new() }
 }
 
-/// Returns a recipe in JSON, without its ID and version. A side lacks the fields that it may omit.
+/// Returns a recipe in JSON, without its ID and version. A side lacks the fields that it may omit. So does a topping with an empty
+/// list of allergens, which another kitchen would read as "none".
 pub fn describe_recipe(recipe: &Recipe) -> Fields {
     let Value::Object(mut fields) = json!(recipe) else { unreachable!("a recipe is a struct") };
     fields.retain(|name, _| name != "id" && name != "version");
+    for (_, option) in fields.get_mut("options").and_then(Value::as_object_mut).into_iter().flatten() {
+        if let Some(option) = option.as_object_mut() {
+            option.retain(|name, value| name != "allergens" || *value != json!([]));
+        }
+    }
     if !recipe.kind.is_pizza() {
         let mut implied =
             Fields::from_iter([("kind".to_owned(), json!("side")), ("gates".to_owned(), json!(Gates::default()))]);
@@ -105,7 +111,7 @@ fn find_common_fields(all: &[&Fields]) -> Fields {
 }
 
 /// Returns the value that occurs most often. Of several, returns the smallest.
-fn find_commonest<T: Ord>(values: impl Iterator<Item = T>) -> Option<T> {
+pub(crate) fn find_commonest<T: Ord>(values: impl Iterator<Item = T>) -> Option<T> {
     let mut counts = BTreeMap::new();
     values.for_each(|value| *counts.entry(value).or_insert(0_usize) += 1);
     counts.into_iter().rev().max_by_key(|(_, count)| *count).map(|(value, _)| value)

@@ -4,6 +4,7 @@
 //! it is saved. It stores nothing, and its functions may run for a second on a large menu.
 
 mod changes;
+mod coverage;
 mod document;
 mod losses;
 mod review;
@@ -20,6 +21,7 @@ use std::collections::BTreeMap;
 use brigade_kitchen::{Recipe, RecipeId};
 
 pub use changes::{describe_details, describe_prices};
+pub use coverage::{Coverage, find_law};
 pub use document::{describe_menu, describe_recipe, encode_without_prices, expand_menu};
 pub use losses::Losses;
 pub use review::Review;

@@ -10,10 +10,11 @@ use brigade_api::menu_reading::{ImportPreview, Reading};
 use brigade_kitchen::backend::configuration::{Fault, check_recipe, read_recipe};
 use brigade_kitchen::{Recipe, RecipeId, Rules};
 
+use crate::coverage::LAW;
 use crate::document::{Shared, describe_recipe, expand_dish, measure_recipes};
 use crate::sheet::Record;
 use crate::values::read_title;
-use crate::{DISHES_MAX, Menu, RECIPES_BYTES_MAX, changes, list_briefly, name_recipe, warnings};
+use crate::{Coverage, DISHES_MAX, Menu, RECIPES_BYTES_MAX, changes, list_briefly, name_recipe, warnings};
 
 /// Maximum number of errors, and of warnings, in a preview.
 pub(crate) const FINDINGS_MAX: usize = 100;
@@ -57,14 +58,17 @@ impl Review {
 
     fn read_recipes(&mut self, present: &Menu) {
         let known: BTreeMap<&str, &Recipe> = present.iter().map(|(id, recipe)| (id.as_str(), recipe)).collect();
+        let coverage = Coverage::of(present.values());
         for (id, dish) in &self.document.dishes {
-            let (fields, before) = (expand_dish(dish, &self.document), known.get(id.as_str()).copied());
+            let (mut fields, before) = (expand_dish(dish, &self.document), known.get(id.as_str()).copied());
             // A recipe that stays as it is needs no check. It may be older than one of the checks.
             if before.is_some_and(|recipe| describe_recipe(recipe) == fields) {
                 continue;
             }
+            coverage.complete(&mut fields, before);
             match read_dish(id, fields, before) {
-                Ok(recipe) => self.changed.extend((before != Some(&recipe)).then_some(recipe)),
+                Ok(recipe) if before.is_some_and(|old| is_as_stored(&recipe, old, dish)) => {}
+                Ok(recipe) => self.changed.push(recipe),
                 Err(fault) => self.errors.push(self.blame(id, &fault)),
             }
         }
@@ -135,6 +139,12 @@ impl Review {
         }
         preview
     }
+}
+
+/// Returns true if `new` differs at most in the law that it has taken from the menu.
+fn is_as_stored(new: &Recipe, old: &Recipe, sent: &Fields) -> bool {
+    let allergen_law = if sent.contains_key(LAW) { new.allergen_law } else { old.allergen_law };
+    *old == Recipe { allergen_law, ..new.clone() }
 }
 
 fn read_dish(id: &str, mut fields: Fields, before: Option<&Recipe>) -> Result<Recipe, Fault> {

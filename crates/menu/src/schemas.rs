@@ -7,10 +7,11 @@ use utoipa::{PartialSchema, ToSchema};
 use brigade_api::kitchen::recipe::RecipeBody;
 use brigade_api::menu_reading::Reading;
 use brigade_protocol::Id;
-use brigade_types::allergens::AllergenDetails;
+use brigade_types::allergens::{AllergenDetails, Law};
 use brigade_types::dish::{AMOUNT_MAX, DishKind, Times};
 
 use crate::AllSettings;
+use crate::coverage::{FREE_OF, LAW, OPTION_FREE_OF};
 use crate::document::Shared;
 use crate::statements::{DETAILS, OPTION_DETAILS, UNCONFIRMED};
 
@@ -99,6 +100,7 @@ fn describe_recipe() -> Value {
         "propertyNames": Id::schema(),
         "additionalProperties": expand_schema::<AllergenDetails>(),
     });
+    describe_coverage(&mut recipe["properties"]);
     limit_surcharge(&mut recipe["properties"]["sizes"]["additionalProperties"]);
     for owner in ["", "/properties/sizes/additionalProperties", "/properties/options/additionalProperties"] {
         if let Some(amount) = recipe.pointer_mut(&format!("{owner}/properties/uses/additionalProperties")) {
@@ -110,6 +112,23 @@ fn describe_recipe() -> Value {
     recipe["if"] = json!({ "required": ["kind"], "properties": { "kind": { "const": "side" } } });
     recipe["else"] = json!({ "required": required, "properties": times });
     recipe
+}
+
+fn describe_coverage(fields: &mut Value) {
+    let free_of = json!({
+        "type": ["array", "null"],
+        "description": "The allergens that a person has stated to be absent. Any other that `allergens` lacks is unknown. \
+                        With null, a list that is not empty covers the allergens of the law.",
+        "items": { "type": "string", "enum": Law::Eu.list_allergens() },
+    });
+    fields[OPTION_FREE_OF] = json!({
+        "type": "object",
+        "description": "The `free_of` of each option.",
+        "propertyNames": Id::schema(),
+        "additionalProperties": free_of,
+    });
+    fields[FREE_OF] = free_of;
+    fields[LAW] = expand_schema::<Law>();
 }
 
 fn limit_surcharge(size: &mut Value) {

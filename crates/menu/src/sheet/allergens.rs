@@ -12,9 +12,6 @@ use crate::document::Shared;
 use crate::statements::{read_statement, write_statement};
 use crate::values::{ALLERGENS, declares_none, read_allergens, weaken_statement};
 
-/// A table of marks that does not even ask about these is about a few allergens only, and says nothing about the others.
-const USUAL: [&str; 2] = ["gluten", "milk"];
-
 impl Import {
     /// The allergens of all sizes count for the whole dish. An allergen for which the table has no column stays as it is.
     ///
@@ -22,6 +19,7 @@ impl Import {
     pub(super) fn apply_allergens(&mut self, rows: &[&Record], kind: Kind, entry: &mut Fields) {
         let present = read_statement(entry);
         let mut statement = present.clone();
+        statement.unknown.clear();
         statement.allergens.retain(|tag| !is_asked(rows[0], tag.as_str()));
         statement.details.retain(|tag| !is_asked(rows[0], tag.as_str()));
         statement.is_unconfirmed = present.is_unconfirmed && !states_all(rows[0]);
@@ -34,29 +32,20 @@ impl Import {
                 }
             }
         }
-        for declared in filled {
+        for mut declared in filled {
+            declared.unknown.clear();
             // Merging would tidy the details, and an export must import without a difference.
             if statement == Statement::default() { statement = declared } else { statement.merge(&declared) }
         }
+        let free = self.list_free(rows, &statement, &present);
+        let mut statement = statement.with_free_of(&free);
         let doubtful = rows.iter().filter(|record| self.check_labels(record, kind, entry, &statement)).count();
         let has_columns = rows[0].list_columns().any(|(_, column)| column.is_about_allergens());
-        // A pizza that declares nothing counts as unknown anyway. A side or a topping would look free of everything.
-        let is_unstated =
-            !has_columns && matches!(kind, Kind::Side | Kind::Choice(Shared::Options)) && !entry.contains_key("title");
-        let is_new = !entry.contains_key("title") || (kind == Kind::Pizza && present.allergens.is_empty());
-        let is_partial = has_columns
-            && is_new
-            && kind != Kind::Choice(Shared::Sizes)
-            && !USUAL.iter().all(|tag| has_column_for(rows[0], tag));
         if self.query.confirm_allergens {
             // A list of prices says nothing about an earlier doubt.
             statement.is_unconfirmed &= !has_columns;
         } else {
-            statement.is_unconfirmed |= doubtful > 0 || is_unstated || is_partial;
-            if is_unstated || is_partial {
-                let key = if is_partial { "warning.allergens_partial" } else { "warning.allergens_unstated" };
-                self.doubt(Message::new(key), &rows[0].read_text(&Column::Name));
-            }
+            statement.is_unconfirmed |= doubtful > 0;
         }
         if kind != Kind::Choice(Shared::Sizes) {
             write_statement(entry, &statement);
@@ -79,12 +68,6 @@ fn is_asked(record: &Record, tag: &str) -> bool {
         }
         _ => false,
     })
-}
-
-/// Like `is_asked`, but a column such as "Wheat" counts too.
-fn has_column_for(record: &Record, tag: &str) -> bool {
-    let names = |column: &Column| matches!(column, Column::Mark(named) if !named.has_traces && named.statement.allergens.iter().any(|own| own.as_str() == tag));
-    is_asked(record, tag) || record.list_columns().any(|(_, column)| names(column))
 }
 
 /// Returns None if the cell declares no allergen.

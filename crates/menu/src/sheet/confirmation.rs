@@ -1,14 +1,18 @@
 //! Decides which allergens of an import count as confirmed, and applies a person's corrections.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
 
 use brigade_api::Message;
 use brigade_api::menu::{Fields, MenuDocument};
 use brigade_api::menu_reading::ReadEntry;
+use brigade_types::allergens::Law;
 
 use super::import::Import;
-use crate::statements::{read_statement, write_statement};
-use crate::values::{format_allergens, read_allergens, read_title};
+use crate::document::Shared;
+use crate::statements::{has_same_list, read_statement, write_statement};
+use crate::values::{Scope, format_allergens, format_tags, read_list, read_title};
 
 /// A dish or a topping that has a row in the file.
 pub(super) enum Subject {
@@ -65,18 +69,69 @@ impl Import {
             entry.is_unconfirmed = std::mem::take(&mut statement.is_unconfirmed);
             entry.allergens = format_allergens(&statement);
         }
+        self.warn_of_unknown(&entries);
+        self.share_changed_toppings();
         self.findings.reading.entries = entries;
+    }
+
+    /// Warns of each entry for which an allergen of the law becomes unknown.
+    fn warn_of_unknown(&mut self, entries: &[ReadEntry]) {
+        // A missing law has its own warning.
+        let law = if self.findings.reading.needs_law { self.find_list_law() } else { self.law.unwrap_or(Law::Eu) };
+        let asked = law.list_allergens();
+        for (at, entry) in entries.iter().enumerate() {
+            let subject = &self.subjects[at];
+            let old = subject.find_in(&mut self.before.menu).filter(|old| old.contains_key("allergens"));
+            let old = old.map(|old| read_statement(old).unknown);
+            let fields = subject.find_in(&mut self.after).expect("its row was imported");
+            let new = read_statement(fields);
+            let unknown = &new.unknown & &asked;
+            let is_new_pizza = old.is_none() && matches!(subject, Subject::Dish(_)) && !fields.contains_key("kind");
+            if unknown.is_subset(&old.unwrap_or_default()) {
+                continue;
+            }
+            if !entry.allergens.is_empty() {
+                let message = Message::new("warning.allergens_partial").with("allergens", format_tags(&unknown));
+                self.doubt(message, &entry.name);
+            } else if !is_new_pizza {
+                // A new pizza gets `warning.allergens_missing`.
+                self.doubt(Message::new("warning.allergens_unstated"), &entry.name);
+            }
+        }
+    }
+
+    /// Lets a topping's new allergens reach each dish that had the shared list with another coverage, unless it has its own row.
+    fn share_changed_toppings(&mut self) {
+        let entries = self.subjects.iter().filter_map(|subject| match subject {
+            Subject::Own { dish, topping } => Some((dish, topping)),
+            Subject::Dish(_) | Subject::Topping(_) => None,
+        });
+        let with_row: BTreeSet<_> = entries.collect();
+        for (id, dish) in &mut self.after.dishes {
+            let offers = dish.get_mut(Shared::Options.field()).and_then(Value::as_object_mut).into_iter().flatten();
+            for (topping, own) in offers.filter_map(|(topping, own)| Some((topping, own.as_object_mut()?))) {
+                let shared = self.before.menu.options.get(topping).zip(self.after.options.get(topping));
+                let Some((old, new)) = shared.filter(|_| own.contains_key("allergens")) else { continue };
+                let [old, new, stated] = [old, new, own].map(read_statement);
+                let follows = has_same_list(&stated, &old) && stated.is_unconfirmed == old.is_unconfirmed;
+                if follows && old != new && !with_row.contains(&(id, topping)) {
+                    own.remove("allergens");
+                }
+            }
+        }
     }
 
     fn apply_corrections(&mut self, entries: &[ReadEntry]) -> Result<(), Message> {
         let Some(json) = self.query.corrections.as_deref().filter(|json| !json.is_empty()) else { return Ok(()) };
         let corrections: BTreeMap<String, String> =
             serde_json::from_str(json).map_err(|_| Message::new("import.bad_corrections"))?;
+        let law = self.find_list_law();
         for (name, text) in corrections {
             let refuse = || Message::new("import.no_such_entry").with("name", format!("{name:.100}"));
             let at = find_entry(entries, &name).ok_or_else(refuse)?;
             let fields = self.subjects[at].find_in(&mut self.after).expect("its row was imported");
-            let mut statement = read_allergens(text.trim())?;
+            let (mut statement, scope) = read_list(text.trim(), law)?;
+            self.findings.reading.needs_law |= scope == Scope::Law && self.law.is_none();
             statement.is_unconfirmed |= read_statement(fields).is_unconfirmed && !self.query.confirm_allergens;
             write_statement(fields, &statement);
         }

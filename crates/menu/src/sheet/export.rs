@@ -12,7 +12,7 @@ use super::writing::{Cell, write_csv, write_money, write_workbook};
 use crate::Menu;
 use crate::document::{Shared, merge_choice};
 use crate::statements::{pack_menu, read_statement};
-use crate::values::{NONE, Names, format_allergens, is_none, is_one_of, read_title, split_list};
+use crate::values::{NONE, Names, UNKNOWN, format_allergens, is_none, is_one_of, read_title, split_list};
 
 /// Maximum number of columns with the prices of a size. The prices of further sizes get rows of their own.
 const PRICE_COLUMNS_MAX: usize = 12;
@@ -124,18 +124,20 @@ impl Export<'_> {
     /// Returns the row for a shared choice, or for the `fields` in which one dish differs from it.
     fn describe_choice(&self, kind: Shared, id: &str, fields: &Fields, dish: Option<(&String, &Fields)>) -> Vec<Cell> {
         let (filled, currency) = (merge_choice(None, fields), self.find_currency(dish.map(|(_, dish)| dish)));
-        let or_none = |field: &str, cell: Cell| {
-            if dish.is_some() && fields.contains_key(field) && cell.is_empty() { NONE.into() } else { cell }
+        // An empty cell would stand for the shared value.
+        let or_word = |field: &str, cell: Cell| {
+            let word = if field == "allergens" { UNKNOWN } else { NONE };
+            if dish.is_some() && fields.contains_key(field) && cell.is_empty() { word.into() } else { cell }
         };
         let surcharge = filled.get("surcharge").and_then(Value::as_i64);
         let mut row =
             vec![read_text(&filled, "title"), if kind == Shared::Sizes { "size" } else { "topping" }.into(), "".into()];
-        row.extend([or_none("surcharge", write_money(surcharge, currency)), surcharge.map_or("", |_| currency).into()]);
+        row.extend([or_word("surcharge", write_money(surcharge, currency)), surcharge.map_or("", |_| currency).into()]);
         row.push(dish.map_or("", |(id, _)| id).into());
         row.extend((0..self.priced.len() + 2).map(|_| "".into()));
-        row.push(if kind == Shared::Options { or_none("allergens", read_allergens(&filled)) } else { "".into() });
+        row.push(if kind == Shared::Options { or_word("allergens", read_allergens(&filled)) } else { "".into() });
         let describe = |plain: &super::columns::Plain| {
-            plain.applies_to(Kind::Choice(kind)).then(|| or_none(plain.field, Cell::Text(plain.format(&filled))))
+            plain.applies_to(Kind::Choice(kind)).then(|| or_word(plain.field, Cell::Text(plain.format(&filled))))
         };
         row.extend(PLAIN.iter().map(|plain| describe(plain).unwrap_or("".into())));
         row.push(id.into());

@@ -2,6 +2,7 @@
 //! can take one for the other.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use brigade_api::Message;
 use brigade_api::menu::MenuFinding;
@@ -54,6 +55,8 @@ pub(super) struct Shown {
     pub is_number: bool,
     /// The currency in its number format. See `find_symbol`.
     pub symbol: Option<&'static str>,
+    /// Its number format, if that shows words or signs.
+    pub wording: Option<Arc<str>>,
 }
 
 /// The reason why a cell's content is unknown.

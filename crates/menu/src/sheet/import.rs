@@ -1,10 +1,12 @@
 //! Turns the records of a spreadsheet into a menu. A column that the file lacks leaves its values as they are.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use brigade_api::Message;
 use brigade_api::menu::{Fields, MenuDocument, MenuDocumentView, MenuFinding, MenuImportQuery, MenuSheetQuery};
 use brigade_api::menu_reading::ReadingQuery;
+use brigade_types::allergens::Law;
 use brigade_types::ids::is_id;
 
 use super::columns::{Column, Kind};
@@ -21,7 +23,7 @@ use crate::review::FINDINGS_MAX;
 use crate::statements::{UNCONFIRMED, pack_menu, unpack_menu};
 use crate::values::{Names, has_word, read_title};
 use crate::warnings::group_by_message;
-use crate::{DISHES_MAX, Menu, Review, list_briefly};
+use crate::{DISHES_MAX, Menu, Review, find_law, list_briefly};
 
 /// An error in a row.
 pub(super) type Checked<T = ()> = Result<T, Box<MenuFinding>>;
@@ -44,6 +46,9 @@ pub(super) struct Import {
     pub asked_currency: Option<String>,
     /// The currency of the menu, or else the first one in the file.
     pub usual_currency: Option<String>,
+    /// The law that the request names, or else the menu.
+    pub law: Option<Law>,
+    pub changes_law: bool,
     doubts: Vec<(Message, String)>,
     pub findings: Findings,
     pub query: ReadingQuery,
@@ -73,7 +78,9 @@ pub fn read_spreadsheet(present: &Menu, bytes: &[u8], query: &ReadingQuery) -> R
         Ok(read) => read,
         Err(error) => return refuse(*error),
     };
-    let before = pack_menu(present);
+    let stored_law = find_law(present.values());
+    let menu = apply_law(present, query.law);
+    let before = pack_menu(&menu);
     let [sizes, toppings, dishes] = [&before.menu.sizes, &before.menu.options, &before.menu.dishes].map(Names::of);
     let mut findings = Findings { warnings: Vec::from_iter(encoding), ..Findings::default() };
     let size_names = before.menu.sizes.iter().map(|(id, size)| read_title(id, size).to_lowercase()).collect();
@@ -86,6 +93,8 @@ pub fn read_spreadsheet(present: &Menu, bytes: &[u8], query: &ReadingQuery) -> R
         dishes,
         rows: BTreeMap::new(),
         untimed: Vec::new(),
+        law: query.law.or(stored_law),
+        changes_law: query.law.is_some() && query.law != stored_law,
         doubts: Vec::new(),
         asked_currency: query
             .currency
@@ -103,7 +112,16 @@ pub fn read_spreadsheet(present: &Menu, bytes: &[u8], query: &ReadingQuery) -> R
     if import.findings.errors.is_empty() {
         import.settle_allergens();
     }
-    import.into_review().check(present)
+    import.into_review(&menu).check(present)
+}
+
+/// Returns the menu with a law on all dishes. The law then also decides what their stored lists cover.
+fn apply_law(present: &Menu, law: Option<Law>) -> Cow<'_, Menu> {
+    let mut menu = Cow::Borrowed(present);
+    if law.is_some() {
+        menu.to_mut().values_mut().for_each(|recipe| recipe.allergen_law = law);
+    }
+    menu
 }
 
 impl Import {
@@ -169,7 +187,7 @@ impl Import {
         self.doubt(Message::new(key).with("reason", format!("{reason:.60}")), &name);
     }
 
-    fn into_review(mut self) -> Review {
+    fn into_review(mut self, menu: &Menu) -> Review {
         // Sizes and toppings that only removed dishes had leave without a warning.
         for kind in Shared::ALL {
             let used = self.after.dishes.values().flat_map(|dish| kind.list_in(dish)).map(|(id, _)| id);
@@ -182,7 +200,7 @@ impl Import {
                 Message::new("warning.default_times").with("dishes", list_briefly(&self.untimed)).with("time", time);
             self.findings.warnings.insert(0, message.into());
         }
-        unpack_menu(&mut self.after);
+        unpack_menu(&mut self.after, menu, self.law);
         let Findings { mut errors, mut warnings, ledger, mut reading } = self.findings;
         // A faulty row is unread too, but its error says more.
         if !reading.entries.is_empty() || errors.is_empty() {
@@ -192,6 +210,7 @@ impl Import {
             entry.is_unconfirmed |=
                 self.after.dishes.get(&entry.key).is_some_and(|dish| dish.contains_key(UNCONFIRMED));
         }
+        warnings.extend(reading.needs_law.then(|| Message::new("warning.law_missing").into()));
         warnings.extend(group_by_message(self.doubts.iter().map(|(message, name)| (message.clone(), name.as_str()))));
         errors.sort_by(|a, b| (&a.sheet, a.row).cmp(&(&b.sheet, b.row)));
         Review { document: self.after, rows: self.rows, errors, warnings, reading, ..Review::default() }

@@ -8,6 +8,7 @@ mod cells;
 mod choices;
 mod columns;
 mod confirmation;
+mod coverage;
 mod dishes;
 mod export;
 mod file;

@@ -68,6 +68,10 @@ impl Record {
         self.cells.get(&at).map_or("", |shown| &shown.text)
     }
 
+    pub(super) fn find_wording(&self, at: usize) -> Option<&str> {
+        self.cells.get(&at)?.wording.as_deref()
+    }
+
     /// Returns a cell, or None if the table lacks its column.
     pub(super) fn find_cell(&self, column: &Column) -> Option<&str> {
         self.table.find_column(column).map(|at| self.read_at(at))
@@ -144,7 +148,7 @@ impl Record {
     }
 
     /// Copies the name and the category of the row above into a row that only adds a size. A CSV file has no merged cells.
-    /// If that row is left out, its allergens are copied too.
+    /// If the row says nothing about allergens, those are copied too.
     pub(super) fn continue_dish(&mut self, above: &Self, is_left_out: bool) {
         let name = self.read_text(&Column::Name);
         let is_repeated = name == above.read_text(&Column::Name) && (is_left_out || self.table.till.is_some());
@@ -155,7 +159,7 @@ impl Record {
             return;
         }
         let lacks_allergens =
-            is_left_out && self.list_cells().all(|(column, _, text)| !column.is_about_allergens() || text.is_empty());
+            self.list_cells().all(|(column, _, text)| !column.is_about_allergens() || text.is_empty());
         let is_copied = |column: &Column| {
             matches!(column, Column::Name | Column::Category | Column::Id | Column::Kind)
                 || (lacks_allergens && column.is_about_allergens())

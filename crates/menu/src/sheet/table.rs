@@ -161,6 +161,7 @@ impl Table {
             Err(error) => findings.errors.push(self.place(None, error)),
         }
         self.quote_unmarked(records, findings);
+        self.quote_wordings(records, findings);
         table
     }
 
@@ -174,6 +175,18 @@ impl Table {
         if !marks.is_empty() && !records.iter().any(has_answer) {
             let texts: Vec<&str> = marks.iter().map(|(_, heading)| heading.text.as_str()).collect();
             findings.ledger.quote(&self.sheet, Some(self.row), &texts.join(" | "));
+        }
+    }
+
+    /// Quotes each number format that shows something else than the stored value of an allergen's cell.
+    fn quote_wordings(&self, records: &[Record], findings: &mut Findings) {
+        let mut seen = BTreeSet::new();
+        for record in records {
+            let places = record.list_columns().filter(|(_, column)| column.is_about_allergens());
+            for wording in places.filter_map(|(at, _)| record.find_wording(at)).filter(|wording| seen.insert(*wording))
+            {
+                findings.ledger.quote(&self.sheet, Some(record.row), wording);
+            }
         }
     }
 

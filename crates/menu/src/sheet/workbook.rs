@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::io::{self, Cursor, Read};
+use std::sync::Arc;
 
 use calamine::{DataRef, Reader, SheetType, SheetVisible, Style, Xlsx};
 
@@ -79,11 +80,15 @@ fn read_sheet(
         let mut cells = workbook.worksheet_cells_reader(name).map_err(refuse_workbook)?;
         let symbols: Vec<_> = cells.styles().iter().map(find_currency).collect();
         let mut wordings: Vec<_> = cells.styles().iter().map(find_wording).collect();
+        let signs: Vec<_> = cells.styles().iter().map(find_signs).collect();
         while let Some((cell, style)) = cells.next_cell_with_style_id().map_err(refuse_workbook)? {
-            let read = match uncalculated.contains(&cell.get_position()) {
+            let mut read = match uncalculated.contains(&cell.get_position()) {
                 true => Cell::of(Err(Unread::NoResult)),
                 false => read_cell(cell.get_value(), symbols.get(style).copied().flatten()),
             };
+            if let (Ok(shown), Some([of_text, of_number])) = (&mut read.content, signs.get(style)) {
+                shown.wording = if shown.is_number { of_number } else { of_text }.clone();
+            }
             let wording =
                 wordings.get_mut(style).filter(|_| *cell.get_value() != DataRef::Empty).and_then(Option::take);
             sheet.remarks.extend(wording.map(|text| (Some(place(cell.get_position()).0), text)));
@@ -122,11 +127,25 @@ fn find_wording(style: &Style) -> Option<String> {
     for_text.contains(char::is_alphabetic).then(|| clean_cell(for_text))
 }
 
+/// Returns a format if it shows words or signs for a text, and if it does for a number. `"free";;"contains"` reverses 1 and 0.
+fn find_signs(style: &Style) -> [Option<Arc<str>>; 2] {
+    let code = style.number_format.as_ref().map_or("", |format| &format.format_code);
+    let has_signs = |section: &str| {
+        // An underscore leaves a gap as wide as the character after it.
+        let mut shown = section.split('_').enumerate().flat_map(|(n, part)| part.chars().skip(n.min(1)));
+        !section.eq_ignore_ascii_case("general") && shown.any(|c| !"0#?.,@ ".contains(c))
+    };
+    let sections = || code.split(';').enumerate().map(|(n, section)| (n >= 3 || section.contains('@'), section));
+    [true, false].map(|is_text| {
+        sections().any(|(for_text, section)| for_text == is_text && has_signs(section)).then(|| clean_cell(code).into())
+    })
+}
+
 fn read_cell(value: &DataRef<'_>, symbol: Option<&'static str>) -> Cell {
     let text = format_cell(value);
     match value {
         DataRef::Error(_) => Cell::of(Err(Unread::Error(text))),
-        DataRef::Int(_) | DataRef::Float(_) => Cell::of(Ok(Shown { text, is_number: true, symbol })),
+        DataRef::Int(_) | DataRef::Float(_) => Cell::of(Ok(Shown { text, is_number: true, symbol, wording: None })),
         _ => Cell::of_text(&text),
     }
 }

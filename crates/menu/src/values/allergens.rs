@@ -4,9 +4,6 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::{Value, json};
-
-use brigade_api::Message;
 pub(crate) use brigade_types::allergens::vocabulary::ALLERGENS;
 use brigade_types::allergens::{AllergenDetails, Statement};
 use brigade_types::dish::Allergens;
@@ -19,12 +16,10 @@ use super::{fold, is_one_of, make_id};
 const NONE: &str = "none|no|none declared|no allergens|contains no allergens|allergen free|keine|kein|nein|ohne|keine allergene|\
                     ohne allergene|enthalt keine allergene|allergenfrei";
 /// Precedes a tag that Brigade does not know, and that is to be kept as it is.
-const OTHER: &str = "other:";
-/// Precedes a list that nobody has confirmed.
-const UNCONFIRMED: &str = "unconfirmed";
+pub(super) const OTHER: &str = "other:";
 /// Maximum number of words and signs in a list. Finding the scope of each "may contain" takes quadratic time.
 const TERMS_MAX: usize = 500;
-const SEPARATORS: [char; 4] = [',', ';', '|', '\n'];
+pub(super) const SEPARATORS: [char; 4] = [',', ';', '|', '\n'];
 
 /// The allergens that a text declares.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -50,53 +45,6 @@ pub(crate) fn declares_none(text: &str) -> bool {
 fn find_symbol(text: &str) -> Option<char> {
     text.chars()
         .find(|c| !c.is_alphanumeric() && !c.is_whitespace() && !is_accent(*c) && !",;|/&+.:()[]-–*'’•·!".contains(*c))
-}
-
-/// Reads a cell with a list of allergens, such as `gluten (wheat); may contain nuts` or `none`.
-pub fn read_allergens(text: &str) -> Result<Statement, Message> {
-    let is_unconfirmed = text.get(..UNCONFIRMED.len()).is_some_and(|start| start.eq_ignore_ascii_case(UNCONFIRMED));
-    let list = if is_unconfirmed { text[UNCONFIRMED.len()..].trim_start_matches([':', ' ']) } else { text };
-    let refuse = |part: String| {
-        let key = if fold(&part).contains("ground nut") { "import.ground_nuts" } else { "import.bad_allergen" };
-        Message::new(key).with("text", format!("{part:.60}"))
-    };
-    let mut statement = match list.parse().ok().as_ref().and_then(decode_statement) {
-        Some(exact) => exact,
-        None if list.is_empty() || declares_none(list) => Statement::default(),
-        None => parse_allergens(list).map_err(refuse)?.statement,
-    };
-    statement.is_unconfirmed |= is_unconfirmed;
-    Ok(statement)
-}
-
-/// Writes a statement so that `read_allergens` reads exactly the same. One with a kind that Brigade does not know is written in JSON.
-pub fn format_allergens(statement: &Statement) -> String {
-    let is_plain = |tag: &str| matches!(Term::find(tag), Some(term @ (Term::Allergen(_) | Term::OtherFood(_))) if term.list_tags() == [tag]);
-    let list = match statement.format_lists(|tag| if is_plain(tag) { tag.to_owned() } else { format!("{OTHER} {tag}") })
-    {
-        (contained, possible) if possible.is_empty() => contained,
-        (contained, possible) if contained.is_empty() => format!("may contain {possible}"),
-        (contained, possible) => format!("{contained}; may contain {possible}"),
-    };
-    let text = if statement.is_unconfirmed {
-        format!("{UNCONFIRMED}: {list}").trim_end_matches([':', ' ']).to_owned()
-    } else {
-        list
-    };
-    if read_allergens(&text).is_ok_and(|read| read == *statement) {
-        text
-    } else {
-        encode_statement(statement).to_string()
-    }
-}
-
-pub(crate) fn encode_statement(statement: &Statement) -> Value {
-    json!([statement.list_tags(), statement.details])
-}
-
-pub(crate) fn decode_statement(value: &Value) -> Option<Statement> {
-    let (tags, details) = serde::Deserialize::deserialize(value).ok()?;
-    Some(Statement::new(tags, details, false))
 }
 
 /// Turns "contains" into "may contain".

@@ -5,19 +5,21 @@ mod duration;
 mod lists;
 mod money;
 mod names;
+mod statements;
 mod terms;
 mod traces;
 
 pub(crate) use allergens::{
-    ALLERGENS, Declared, declares_none, decode_statement, encode_statement, find_allergen, has_only_fillers,
-    list_named_allergens, names_traces, parse_allergens, weaken_statement,
+    ALLERGENS, Declared, declares_none, find_allergen, has_only_fillers, list_named_allergens, names_traces,
+    parse_allergens, weaken_statement,
 };
-pub use allergens::{format_allergens, read_allergens};
 pub(crate) use duration::{find_unit_ms, format_duration, parse_duration};
 pub(crate) use lists::{format_amounts, format_list, parse_amounts, split_list};
 pub use money::read_price;
 pub(crate) use money::{find_symbol, is_symbol_of, parse_money, take_currency};
 pub(crate) use names::{Names, find_similar, fold, has_word, is_one_of, make_id, read_title};
+pub(crate) use statements::{Scope, UNKNOWN, decode_statement, encode_statement, format_tags, read_list};
+pub use statements::{format_allergens, read_allergens};
 pub(crate) use terms::is_accent;
 
 /// The word that marks a cell as deliberately empty.

@@ -136,7 +136,7 @@ fn free_from_reverses_marks_but_does_not_confirm() {
 fn loyverse_catalogue_gives_sizes_and_sides() {
     let menu = import_file("menu-loyverse.csv");
     let bianca = show(&menu, "bianca");
-    assert_eq!(list_statements(&menu), ["", "unconfirmed"], "the file says nothing about the side's allergens");
+    assert_eq!(list_statements(&menu), ["", ""], "the file says nothing about allergens");
     assert_eq!(Vec::from_iter(bianca["sizes"].as_object().unwrap().keys()), ["large", "small"]);
     assert_eq!(
         json!([bianca["price"]["amount"], bianca["sizes"]["large"]["surcharge"], show(&menu, "lemonade")["kind"]]),

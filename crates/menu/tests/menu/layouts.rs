@@ -27,7 +27,7 @@ fn table_with_column_for_each_size_gives_pizzas_and_sides() {
     );
     assert_eq!(
         show(&menu, "cola"),
-        json!({ "title": "Cola", "kind": "side", "category": "Drinks", "price": { "amount": 250, "currency": "EUR" } })
+        json!({ "title": "Cola", "kind": "side", "category": "Drinks", "price": { "amount": 250, "currency": "EUR" }, "free_of": [] })
     );
 }
 
@@ -46,16 +46,17 @@ fn same_menu_in_other_forms_gives_same_recipes() {
         ("Food", pizzas),
         ("Bar", "Name;Category;Price\nCola;Drinks;2.5"),
     ]);
-    let expected = save(&Menu::new(), answer(&Menu::new(), WIDE, json!({ "confirm_allergens": true })));
+    // The forms differ in the allergens that they cover.
+    let read = |file: &[u8]| {
+        let mut menu = save(&Menu::new(), answer(&Menu::new(), file, json!({ "confirm_allergens": true })));
+        menu.values_mut().for_each(|recipe| recipe.free_of = None);
+        menu
+    };
     for (n, file) in [german.as_bytes(), long.as_bytes(), ticks.as_bytes(), &windows_1252, &utf_16, &workbook]
         .into_iter()
         .enumerate()
     {
-        assert_eq!(
-            save(&Menu::new(), answer(&Menu::new(), file, json!({ "confirm_allergens": true }))),
-            expected,
-            "form {n}"
-        );
+        assert_eq!(read(file), read(WIDE.as_bytes()), "form {n}");
     }
 }
 

@@ -1,6 +1,8 @@
 //! Tests spreadsheets, previews and warnings through the crate's public functions.
 
 mod allergens;
+mod completion;
+mod coverage;
 mod drawn;
 mod headings;
 mod inputs;
@@ -11,6 +13,7 @@ mod reviews;
 mod round_trip;
 mod statements;
 mod tills;
+mod truth;
 mod unread;
 
 use brigade_api::menu::{MenuFinding, MenuImportQuery};
@@ -38,9 +41,10 @@ fn describe_reading(file: impl AsRef<[u8]>) -> Reading {
     review(&Menu::new(), file).into_import_preview(&Menu::new(), 0).reading
 }
 
-/// Returns the allergens of each dish as an export has them.
+/// Returns the allergens of each dish as an export has them, without the unknown ones.
 fn list_statements(menu: &Menu) -> Vec<String> {
-    menu.values().map(|recipe| format_allergens(&recipe.state_allergens())).collect()
+    let cells = menu.values().map(|recipe| format_allergens(&recipe.state_allergens()));
+    cells.map(|cell| cell.split("; unknown: ").next().unwrap().to_owned()).collect()
 }
 
 fn save(present: &Menu, review: Review) -> Menu {

@@ -2,13 +2,16 @@
 
 use brigade_api::menu::{MenuDocument, MenuPreview};
 use brigade_menu::{Menu, Review, describe_menu, list_warnings};
+use brigade_types::allergens::Law;
 use serde_json::{Value, json};
 
-use crate::{import, list_keys};
+use crate::coverage::import_under;
+use crate::list_keys;
 
 fn build_menu() -> Menu {
     let pizzas: String = (1..=8).map(|n| format!("pizza,Pizza {n},9,gluten,3 min,\n")).collect();
-    import(
+    import_under(
+        Some(Law::Eu),
         &Menu::new(),
         format!("Kind,Name,Price,Allergens,Bake,For dish\n{pizzas}topping,Tuna,1,fish,,\ntopping,Tuna,2,,,Pizza 8"),
     )

@@ -3,6 +3,7 @@
 use brigade_api::menu::{MenuImportQuery, SheetFormat};
 use brigade_kitchen::recipe::built_in_menu;
 use brigade_menu::{Menu, Review, collect_menu, describe_menu, export_menu, import_menu};
+use brigade_types::allergens::Law;
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::RngSeed;
@@ -62,6 +63,7 @@ fn any_menu() -> impl Strategy<Value = Menu> {
             { "contains": { "milk": [] } },
         ]))
     };
+    let free_of = || one_of(json!([[], ["celery", "soy"], Law::Us.list_allergens(), Law::Eu.list_allergens()]));
     let time = || one_of(json!([1, 8_000, 90_500, 150_000, 14_400_000]));
     let size = pick(vec![
         ("uses_pct", one_of(json!([5, 150]))),
@@ -89,6 +91,9 @@ fn any_menu() -> impl Strategy<Value = Menu> {
         ("allergens_unconfirmed", one_of(json!([true]))),
         ("allergen_details", details()),
         ("option_allergen_details", pick(vec![("olives", details()), ("Roma", details())])),
+        ("free_of", free_of()),
+        ("option_free_of", pick(vec![("olives", free_of()), ("-x", free_of())])),
+        ("allergen_law", one_of(json!(["eu", "us"]))),
         ("holding_ms", time()),
         ("params", one_of(json!([{ "cut": [8, "a, b"] }]))),
         ("bake_temp_c", one_of(json!([{ "min": 300, "max": 450 }]))),
@@ -119,10 +124,14 @@ proptest! {
             let file = export_menu(&menu, format);
             let again = import_menu(&menu, &file, &MenuImportQuery::default());
             prop_assert_eq!(again.describe_errors(), None);
-            prop_assert_eq!(again.into_preview(&menu, 0).changes, Vec::new());
+            prop_assert_eq!(again.changed, Vec::new());
             let elsewhere = import_menu(&Menu::new(), &file, &MenuImportQuery::default());
             prop_assert_eq!(elsewhere.describe_errors(), None);
-            prop_assert_eq!(Review::new(&menu, describe_menu(&collect_menu(elsewhere.changed), 0).menu).into_preview(&menu, 0).changes, Vec::new());
+            let changes = Review::new(&menu, describe_menu(&collect_menu(elsewhere.changed), 0).menu).into_preview(&menu, 0).changes;
+            // A file does not name its law, so some allergens become unknown. None becomes free.
+            for change in changes.iter().filter(|change| change.field != "allergen_law") {
+                prop_assert_eq!([change.field.as_str(), change.after.as_str()], ["free_of", ""]);
+            }
         }
     }
 

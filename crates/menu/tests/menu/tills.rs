@@ -49,7 +49,7 @@ fn square_gives_general_prices_or_those_of_location() {
         assert_eq!(list_keys(&review.warnings).contains(&"warning.locations"), location.is_none());
         let menu = save(&Menu::new(), review);
         let roma = show(&menu, "roma");
-        assert_eq!(list_statements(&menu), ["unconfirmed", ""][2 - count..], "{location:?}");
+        assert_eq!(list_statements(&menu), vec![""; count], "{location:?}");
         assert_eq!(
             json!([roma["category"], roma["price"]["amount"], roma["sizes"]["large"]["surcharge"]]),
             json!(["Pizzas", 800, surcharge])

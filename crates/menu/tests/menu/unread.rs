@@ -2,9 +2,11 @@
 
 use brigade_api::menu::SheetFormat;
 use brigade_menu::{Menu, export_menu};
+use brigade_types::allergens::Law;
 use serde_json::json;
 
 use crate::allergens::build;
+use crate::coverage::{import_under, list_cells};
 use crate::{answer, describe_reading, import, list_statements, save, write_workbook};
 
 fn list_unread(file: impl AsRef<[u8]>) -> Vec<String> {
@@ -123,13 +125,13 @@ fn hint_at_further_allergens_is_quoted() {
 }
 
 #[test]
-fn new_side_or_topping_from_price_list_is_unconfirmed() {
-    let present = import(&Menu::new(), "Name,Kind,Price,Allergens\nCola,side,2,none\nRoma,pizza,8,gluten");
+fn new_side_or_topping_from_price_list_is_unknown() {
+    let file = "Name,Kind,Price,Allergens\nCola,side,2,none\nRoma,pizza,8,gluten";
     let menu = import(
-        &present,
+        &import_under(Some(Law::Eu), &Menu::new(), file),
         "Name,Kind,Price,Toppings\nBaklava,side,3,\nCola,side,3,\nRoma,pizza,8,Pistacchio\nPistacchio,topping,1,",
     );
-    assert_eq!(menu.values().map(|dish| dish.allergens_unconfirmed).collect::<Vec<_>>(), [true, false, true]);
+    assert_eq!(list_cells(&menu), ["", "none", "", "gluten"]);
 }
 
 #[test]
@@ -143,16 +145,28 @@ fn assigned_heading_that_may_reverse_its_marks_confirms_nothing() {
 }
 
 #[test]
-fn table_about_few_allergens_confirms_no_new_dish() {
-    for file in ["Name,Price,Nuts\nRoma,8,x", "Name,Price,May contain\nRoma,8,nuts"] {
-        assert!(import(&Menu::new(), file).values().all(|dish| dish.allergens_unconfirmed), "{file}");
-        let present = import(&Menu::new(), "Name,Price,Allergens\nRoma,8,gluten");
-        assert!(import(&present, file).values().all(|dish| !dish.allergens_unconfirmed), "{file}");
-    }
-}
-
-#[test]
 fn name_of_fish_or_cheese_without_its_allergen_is_quoted() {
     assert_eq!(list_unread("Name,Price,Allergens\nTonno,8,gluten\nFour cheese,9,milk"), ["Tonno"]);
     assert_eq!(list_unread("Name,Size,Price,Allergens\nRoma,Cheese crust,8,gluten"), ["Cheese crust"]);
+}
+
+#[test]
+fn format_with_words_or_signs_is_quoted_only_under_allergens() {
+    let list = |column, code: &str, cell: &str| {
+        list_unread(build(&[&["Name", "Price", "Nuts"], &["Roma", "8", "1"]], |sheet| {
+            let format = rust_xlsxwriter::Format::new().set_num_format(code);
+            match cell.parse::<f64>() {
+                Ok(number) => sheet.write_with_format(1, column, number, &format).unwrap(),
+                Err(_) => sheet.write_with_format(1, column, cell, &format).unwrap(),
+            };
+        }))
+    };
+    for (code, cell) in [(r#""free";;"contains""#, "0"), (r#""✗";;"✓""#, "1"), (r#";;;"✗""#, "x")] {
+        assert_eq!(list(2, code, cell), [code]);
+    }
+    for (column, code, cell) in
+        [(2, "0.0", "1"), (2, "@", "x"), (2, "0 €;-0 €;0 €;_-@_-", "x"), (1, r#"0" each""#, "8")]
+    {
+        assert_eq!(list(column, code, cell), [""; 0], "{code}");
+    }
 }
