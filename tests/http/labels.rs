@@ -55,6 +55,16 @@ fn allergy_is_band_across_label_and_red_in_png() {
 }
 
 #[test]
+fn box_that_allergic_guest_must_not_have_gets_no_band() {
+    let nuts = || vec!["nuts".to_owned()];
+    let for_parent = Label { avoided_by_others: nuts(), needs_reading: true, ..build_example() };
+    for label in [for_parent, Label { avoided: nuts(), conflicts: nuts(), ..build_example() }] {
+        let printed = label.draw().encode_zpl();
+        assert!(!printed.contains(&"FF".repeat(100)) && printed != build_example().draw().encode_zpl());
+    }
+}
+
+#[test]
 fn unconfirmed_allergens_are_not_printed() {
     let unconfirmed = Label { allergens_unconfirmed: true, ..build_example() };
     assert!(unconfirmed.draw().encode_png() == Label { allergens: Vec::new(), ..build_example() }.draw().encode_png());

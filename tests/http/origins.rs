@@ -22,7 +22,7 @@ async fn page_served_by_another_replica_can_read_and_post() {
     let allowed = from(asks).await;
     assert_eq!(allowed.status, StatusCode::NO_CONTENT, "{}", allowed.text);
     assert_eq!(allowed.header("access-control-allow-methods"), "GET, POST, PUT, PATCH, DELETE");
-    assert_eq!(allowed.header("access-control-allow-headers"), "authorization, content-type");
+    assert_eq!(allowed.header("access-control-allow-headers"), "authorization, content-type, brigade-actor");
     // The page can also send its request to a follower, which forwards it to the leader.
     let follower = kitchen.follower().await;
     let drained =

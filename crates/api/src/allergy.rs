@@ -5,7 +5,14 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use brigade_types::Item;
 use brigade_types::allergens::{Allergy, Conflict};
+use brigade_types::dish::Allergens;
+
+/// Maximum length of a note by staff, in characters.
+const STAFF_NOTE_MAX: usize = 300;
+/// Maximum number of conflicts that a request accepts, so that it fits in a log entry.
+const ACCEPTED_MAX: usize = 100;
 
 /// A guest's allergy, compared with their dishes. Robots and ovens are shared, so a dish without a conflict may still have traces.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
@@ -17,6 +24,15 @@ pub struct AllergyView {
     pub conflicts: Vec<Conflict>,
     /// Decisions to serve a dish despite a conflict.
     pub accepted: Vec<AcceptanceView>,
+    /// For each item, the allergens that its guest avoids. Omitted if every item avoids all.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub avoid_by_item: Vec<Vec<String>>,
+    /// The guest's words about an allergy that are not understood. The order can't be handed out until a person has read them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unread: Vec<String>,
+    /// Conflicts that were found after the hand-out.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub received: Vec<Conflict>,
 }
 
 /// A decision to serve dishes although they conflict with the guest's allergy.
@@ -30,6 +46,9 @@ pub struct AcceptanceView {
     pub reason: String,
     /// Time of the decision (RFC 3339, UTC).
     pub at: String,
+    /// The guest's words that the person has read.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub words: Vec<String>,
 }
 
 impl AllergyView {
@@ -40,12 +59,50 @@ impl AllergyView {
             actor: acceptance.actor.clone(),
             reason: acceptance.reason.clone(),
             at: crate::rfc3339(acceptance.wall),
+            words: acceptance.words.iter().cloned().collect(),
         });
-        (!allergy.is_empty()).then(|| Self {
+        (!allergy.avoid.is_empty() || allergy.needs_reading()).then(|| Self {
             avoid: allergy.avoid.iter().map(ToString::to_string).collect(),
             conflicts: conflicts.into_iter().filter(|conflict| !allergy.has_accepted(conflict)).collect(),
             accepted: accepted.collect(),
+            avoid_by_item: Vec::new(),
+            unread: allergy.unread.iter().cloned().collect(),
+            received: allergy.received.iter().cloned().collect(),
         })
+    }
+
+    /// Adds `avoid_by_item`.
+    pub fn with_items(mut self, allergy: &Allergy, items: &[Item]) -> Self {
+        let avoided = allergy.list_avoided(items);
+        if avoided.iter().any(|own| *own != allergy.avoid) {
+            self.avoid_by_item = avoided.iter().map(|own| own.iter().map(ToString::to_string).collect()).collect();
+        }
+        self
+    }
+}
+
+/// Checks the fields of a request that are about an allergy. `items` is None if the request has none.
+pub fn check_fields(
+    items: Option<&[Item]>,
+    avoid_by_item: &[Allergens],
+    accepted_conflicts: &BTreeSet<Conflict>,
+    staff_note: Option<&str>,
+) -> Result<(), String> {
+    let count = items.map_or(0, <[Item]>::len);
+    if !avoid_by_item.is_empty() && avoid_by_item.len() != count {
+        return Err(format!(
+            "avoid_by_item has {} lists for {count} items: send items, and one list for each dish that they order",
+            avoid_by_item.len()
+        ));
+    }
+    if accepted_conflicts.len() > ACCEPTED_MAX {
+        return Err(format!("accepted_conflicts is too long: send at most {ACCEPTED_MAX}, or split the order"));
+    }
+    match staff_note {
+        Some(note) if !(1..=STAFF_NOTE_MAX).contains(&note.trim().chars().count()) => {
+            Err(format!("staff_note must have 1 to {STAFF_NOTE_MAX} characters"))
+        }
+        note => brigade_types::text::refuse_controls("staff_note", note.unwrap_or_default()),
     }
 }
 

@@ -159,13 +159,27 @@ fn read_all_samples(content: Content) -> Vec<(Value, Value)> {
 
 /// Removes the fields that the released types lack, because those types can't gain one. Clients read them from the JSON.
 fn remove_later_fields(value: Value) -> Value {
-    const LATER: [&str; 5] =
-        ["allergy", "requested_allergens", "allergen_details", "allergens_unconfirmed", "option_allergen_details"];
+    const LATER: [&str; 12] = [
+        "allergy",
+        "requested_allergens",
+        "allergen_details",
+        "allergens_unconfirmed",
+        "option_allergen_details",
+        "allergens_unknown",
+        "option_allergens_unknown",
+        "item_allergens",
+        "staff_notes",
+        "free_of",
+        "option_free_of",
+        "allergen_law",
+    ];
     match value {
         Value::Array(values) => values.into_iter().map(remove_later_fields).collect(),
         Value::Object(mut fields) => {
             let is_incident = fields.contains_key("decisions");
-            fields.retain(|name, _| !(LATER.contains(&name.as_str()) || is_incident && name == "recipes"));
+            fields.retain(|name, _| {
+                !(LATER.contains(&name.as_str()) || is_incident && (name == "recipes" || name == "words"))
+            });
             fields.into_iter().map(|(name, value)| (name, remove_later_fields(value))).collect()
         }
         other => other,

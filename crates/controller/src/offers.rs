@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use brigade_kitchen::allergens::ASK_STAFF;
 use brigade_kitchen::dish::{Amounts, RESERVE_AHEAD_MS, RecipeOption, RecipeSize};
 use brigade_kitchen::item::{Choice, Part, Quantity};
 use brigade_kitchen::menu::{Article, Mark, Unavailable};
@@ -23,12 +24,24 @@ pub(crate) fn list_reported_offers(kitchen: &Kitchen) -> BTreeMap<Id, Offer> {
     const QUOTE_BYTES: usize = 100;
     let (reserved, counted, mut bytes) = (kitchen.sum_reserved(), kitchen.list_free_stock(), 0);
     let fit = |recipe: &Recipe| {
-        let offer = build_offer(kitchen, recipe, &reserved);
+        let mut offer = build_offer(kitchen, recipe, &reserved);
+        if kitchen.rules().doubts_unstated() {
+            mark_incomplete_lists(&mut offer, recipe);
+        }
         let consumption = (!counted.is_empty()).then(|| describe_consumption(recipe, &counted));
         bytes += QUOTE_BYTES + serde_json::to_vec(&(&offer, consumption)).map_or(0, |json| json.len());
         (bytes <= REPORTED_BYTES_MAX).then(|| (Id::from(&recipe.id), offer))
     };
     kitchen.recipes().map_while(fit).collect()
+}
+
+/// A report has only lists. A backend must not take one for complete before it has read the whole menu.
+fn mark_incomplete_lists(offer: &mut Offer, recipe: &Recipe) {
+    let tag = ASK_STAFF.parse().ok();
+    offer.allergens.extend(tag.clone().filter(|_| !recipe.state_allergens().unknown.is_empty()));
+    for id in recipe.list_unknown_in_toppings().keys() {
+        offer.options.get_mut(id).into_iter().for_each(|option| option.allergens.extend(tag.clone()));
+    }
 }
 
 fn build_offer(kitchen: &Kitchen, recipe: &Recipe, reserved: &Amounts) -> Offer {

@@ -4,7 +4,8 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use brigade_types::Item;
-use brigade_types::allergens::{AllergenDetails, Allergy, Statement};
+use brigade_types::allergens::{AllergenDetails, Allergy, Conflict, Statement};
+use brigade_types::dish::Allergens;
 
 use crate::guest::GuestView;
 
@@ -29,6 +30,24 @@ impl LineView {
     }
 }
 
+/// The allergens of an item that its line does not name.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+#[non_exhaustive]
+pub struct ItemAllergens {
+    /// Allergens about which nobody has said anything. The item may contain them.
+    #[schema(value_type = Vec<String>)]
+    allergens_unknown: Allergens,
+    /// Allergens that the guest who gets this item avoids.
+    #[schema(value_type = Vec<String>)]
+    avoid_allergens: Allergens,
+}
+
+impl ItemAllergens {
+    pub fn new(allergens_unknown: Allergens, avoid_allergens: Allergens) -> Self {
+        Self { allergens_unknown, avoid_allergens }
+    }
+}
+
 /// An order's progress and its ticket, so that the guest can notice a mistake.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 #[non_exhaustive]
@@ -43,11 +62,36 @@ pub struct GuestTicket {
     note: String,
     /// Allergens that the guest avoids.
     avoid_allergens: Vec<String>,
+    /// The unknown and the avoided allergens of the items, in the same order.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    item_allergens: Vec<ItemAllergens>,
+    /// Conflicts with the allergy that nobody has accepted, also those that were found after the hand-out.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    allergy_warnings: Vec<Conflict>,
 }
 
 impl GuestTicket {
     pub fn new(progress: GuestView, items: Vec<Item>, lines: Vec<LineView>, note: &str, allergy: &Allergy) -> Self {
         let avoid_allergens = allergy.avoid.iter().map(ToString::to_string).collect();
-        Self { progress, items, lines, note: note.to_owned(), avoid_allergens }
+        let allergy_warnings = allergy.received.iter().cloned().collect();
+        Self {
+            progress,
+            items,
+            lines,
+            note: note.to_owned(),
+            avoid_allergens,
+            item_allergens: Vec::new(),
+            allergy_warnings,
+        }
+    }
+
+    /// Adds `item_allergens`, and the open conflicts of an order that has not been handed out.
+    pub fn with_allergens(
+        mut self,
+        item_allergens: Vec<ItemAllergens>,
+        conflicts: impl IntoIterator<Item = Conflict>,
+    ) -> Self {
+        self.allergy_warnings.extend(conflicts);
+        Self { item_allergens, ..self }
     }
 }

@@ -2,21 +2,30 @@
 
 use std::collections::BTreeSet;
 
-use brigade_kitchen::Kitchen;
 use brigade_kitchen::allergens::{Cause, Conflict};
 use brigade_kitchen::orders::allergies::AddedAllergens;
+use brigade_kitchen::{Kitchen, Question};
 use brigade_web::Message;
 
 use super::question::join;
 use crate::names::{find_number, name_option, name_recipe};
 
-pub(super) fn describe_conflicts(conflicts: &BTreeSet<Conflict>, kitchen: &Kitchen) -> Message {
+/// Describes a question about one order's allergy. The caller adds the order's number.
+pub(super) fn describe_question(question: &Question, kitchen: &Kitchen) -> Message {
+    let is_certain = |conflict: &Conflict| conflict.cause == Cause::Contains;
+    let (key, conflicts) = match question {
+        Question::AllergenServed { conflicts, .. } => ("question.allergen_served", conflicts),
+        Question::AllergyConflict { conflicts, .. } if conflicts.iter().any(is_certain) => {
+            ("question.allergy_conflict", conflicts)
+        }
+        Question::AllergyConflict { conflicts, .. } => ("question.allergy_doubt", conflicts),
+        _ => return Message::new("question.allergy_unread"),
+    };
     let name = |Conflict { recipe, options, .. }: &Conflict| {
         let toppings = options.iter().map(|id| format!(" + {}", name_option(&recipe.clone().into(), id, kitchen)));
         name_recipe(recipe, kitchen) + &toppings.collect::<String>()
     };
-    let is_certain = conflicts.iter().any(|conflict| conflict.cause == Cause::Contains);
-    Message::new(if is_certain { "question.allergy_conflict" } else { "question.allergy_doubt" })
+    Message::new(key)
         .with("dishes", join(conflicts.iter().map(name).collect::<BTreeSet<_>>()))
         .with("allergen", join(conflicts.iter().map(|conflict| &conflict.allergen).collect::<BTreeSet<_>>()))
 }

@@ -223,6 +223,8 @@ impl Facts {
         let is_overdue = |incident| kitchen.measure_urgency(incident, now) == Urgency::Overdue;
         let incident = open.min_by_key(|incident| (!is_overdue(*incident), !incident.question.blocks_device()));
         let waiting = incident.filter(|incident| kitchen.measure_urgency(incident, now) > Urgency::New);
+        // An alarm about a guest is urgent from its start, and has not waited yet.
+        let waiting = waiting.filter(|incident| now.saturating_sub(incident.raised_at) >= 60_000);
         let nodes = kitchen.enrolment().members().filter(|member| !member.is_pending);
         let (nodes, boxes) =
             nodes.fold((0, 0), |(nodes, boxes), member| (nodes + 1, boxes + usize::from(!member.is_witness())));

@@ -101,9 +101,11 @@ fn describe_subject(question: &Question, kitchen: &Kitchen) -> Message {
         .with("orders", join(orders.iter().map(name_open))),
         Question::AllergenRemoved(removed) => describe_removal(removed, kitchen),
         Question::AllergenAdded(added) => allergies::describe_addition(added, kitchen),
-        Question::AllergyConflict { order, conflicts } => {
+        Question::AllergyConflict { order, .. }
+        | Question::AllergyUnread { order, .. }
+        | Question::AllergenServed { order, .. } => {
             let number = recall_subject(question, kitchen).and_then(|subject| find_number(&subject));
-            allergies::describe_conflicts(conflicts, kitchen).with("order", number.unwrap_or_else(|| name_open(order)))
+            allergies::describe_question(question, kitchen).with("order", number.unwrap_or_else(|| name_open(order)))
         }
         Question::MenuRestored { as_of_wall } => {
             Message::new("question.menu_restored").with("date", format!("{:.10}", brigade_web::rfc3339(*as_of_wall)))

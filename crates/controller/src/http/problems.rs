@@ -66,7 +66,7 @@ problems! {
     NotOnMenu = 404 "not-on-menu" "Not on the menu",
     /// A recipe, option or ingredient is sold out. `sold_out` identifies it, and `until`, if present, says when it will be available again.
     SoldOut = 409 "sold-out" "Sold out",
-    /// A dish conflicts with the guest's allergy. Choose another dish, or ask the guest and accept the conflict.
+    /// A dish conflicts with the guest's allergy. Choose another dish, or ask the guest and accept those in `conflicts`.
     AllergenConflict = 409 "allergen-conflict" "Allergen conflict",
     /// The order can no longer be cancelled. `order_status` contains its status.
     PointOfNoReturn = 409 "point-of-no-return" "Too late to cancel",
@@ -216,7 +216,10 @@ impl From<Refusal> for Problem {
                 problem.with("until", until_wall.map(brigade_web::rfc3339))
             }
             Refusal::NotOnMenu { .. } => of(Kind::NotOnMenu),
-            Refusal::AllergenConflict { .. } => of(Kind::AllergenConflict),
+            Refusal::AllergenConflict { conflicts, .. } => {
+                of(Kind::AllergenConflict).with("conflicts", serde_json::json!(conflicts))
+            }
+            Refusal::AllergyUnread { .. } => of(Kind::AllergenConflict),
             Refusal::MenuChanged => of(Kind::VersionChanged),
             Refusal::DeliveryKeyReused { .. } => of(Kind::IdempotencyKeyReused),
             Refusal::IdempotencyKeyReused { order } => of(Kind::IdempotencyKeyReused).with("order", order.as_str()),

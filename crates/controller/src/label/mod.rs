@@ -37,10 +37,16 @@ pub struct Label {
     pub allergens: Vec<String>,
     pub allergen_details: AllergenDetails,
     pub allergens_unconfirmed: bool,
-    /// Allergens that the guest avoids.
+    /// Allergens about which nobody has said anything.
+    pub allergens_unknown: Vec<String>,
+    /// Allergens that the guest who gets this pizza avoids.
     pub avoided: Vec<String>,
     /// Those of them with which this pizza conflicts, even if the conflict is accepted.
     pub conflicts: Vec<String>,
+    /// Allergens that only other guests of the order avoid.
+    pub avoided_by_others: Vec<String>,
+    /// True if a note has words about an allergy that were not understood.
+    pub needs_reading: bool,
     /// Content of the QR code. If it is too long to encode, the QR code is omitted.
     pub code: String,
 }
@@ -69,10 +75,7 @@ impl Label {
         pen.write_plain(&self.position, heading.min(2));
         (pen.top, pen.width) = (pen.top.max(code_size), stock.width - 2 * margin);
         pen.draw_rule();
-        if !self.avoided.is_empty() {
-            pen.write_band(&self.describe_allergy(language), heading);
-            pen.write_plain(&Message::new("label.shared").translate(language), detail.min(2));
-        }
+        self.write_allergy(&mut pen, [heading, detail], language);
         pen.write_bold(&self.dish, heading);
         pen.write_plain(&self.extras, detail);
         pen.write_bold(&self.describe_allergens(language), detail);
@@ -96,19 +99,42 @@ impl Label {
             .filter(|(_, names)| !names.is_empty());
         lists
             .map(|(key, names)| Message::new(key).with("names", names).translate(language))
+            .chain(describe_list("label.unknown", &self.allergens_unknown, language))
             .collect::<Vec<_>>()
             .join(". ")
     }
 
-    /// Returns the text of the band, which is empty if the guest has no allergy.
-    fn describe_allergy(&self, language: Language) -> String {
-        let lists = [("label.allergy", &self.avoided), ("label.conflict", &self.conflicts)];
-        let describe = |(key, tags): (&str, &Vec<String>)| {
-            let names: Vec<_> = tags.iter().map(|tag| name_allergen(tag, language)).collect();
-            (!names.is_empty()).then(|| Message::new(key).with("names", names.join(", ")).translate(language))
-        };
-        lists.into_iter().filter_map(describe).collect::<Vec<_>>().join(". ")
+    /// Only a box that the guest with the allergy may have gets the band. Any other says so above a rule, so that the labels of
+    /// a family differ in black and white too.
+    fn write_allergy(&self, pen: &mut Pen, [heading, detail]: [usize; 2], language: Language) {
+        let describe = |key: &str, tags: &[String]| describe_list(key, tags, language);
+        let mut band = Vec::from_iter(describe("label.allergy", &self.avoided));
+        let mut warning = Vec::from_iter(describe("label.conflict", &self.conflicts));
+        warning.extend(describe("label.for_others", &self.avoided_by_others));
+        let reading = self.needs_reading.then(|| Message::new("label.unread").translate(language));
+        if self.avoided_by_others.is_empty() {
+            band.extend(reading)
+        } else {
+            warning.extend(reading)
+        }
+        let [band, warning] = [band, warning].map(|parts| parts.join(". "));
+        if !warning.is_empty() {
+            pen.write_bold(&warning, heading);
+            pen.draw_rule();
+        }
+        match self.conflicts.is_empty() {
+            true => pen.write_band(&band, heading),
+            false => pen.write_bold(&band, detail),
+        }
+        if !band.is_empty() {
+            pen.write_plain(&Message::new("label.shared").translate(language), detail.min(2));
+        }
     }
+}
+
+fn describe_list(key: &str, tags: &[String], language: Language) -> Option<String> {
+    let names: Vec<_> = tags.iter().map(|tag| name_allergen(tag, language)).collect();
+    (!names.is_empty()).then(|| Message::new(key).with("names", names.join(", ")).translate(language))
 }
 
 fn name_allergen(tag: &str, language: Language) -> String {

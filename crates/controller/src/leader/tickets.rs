@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use brigade_kitchen::item::Choice;
+use brigade_kitchen::orders::allergies::JudgedItem;
 use brigade_kitchen::{DeviceId, Kitchen, PizzaId};
 
 use crate::names::{name_option, name_order, name_recipe, name_size};
@@ -29,7 +30,11 @@ fn describe_pizza(kitchen: &Kitchen, id: PizzaId) -> Option<Value> {
     let pizza = kitchen.pizza(id)?;
     let (order, item) = (kitchen.order(&pizza.order)?, pizza.item());
     let describe = |choice: &Choice| json!({ "title": name_option(&item, &choice.id, kitchen), "quantity": choice.quantity, "part": choice.part });
-    let statement = pizza.state_allergens();
+    // A pizza that has left its order is still handled, until it is discarded.
+    let (statement, avoided) = match kitchen.judge_pizza(order, pizza) {
+        Some(JudgedItem { statement, avoided, .. }) => (statement, avoided),
+        None => (pizza.state_allergens(), order.allergy.avoid.clone()),
+    };
     let dish = json!({
         "title": name_recipe(&item.recipe, kitchen),
         "size": name_size(&item, kitchen),
@@ -38,11 +43,18 @@ fn describe_pizza(kitchen: &Kitchen, id: PizzaId) -> Option<Value> {
         "allergens": statement.list_tags(),
         "allergen_details": statement.details,
         "allergens_unconfirmed": statement.is_unconfirmed,
+        "allergens_unknown": statement.unknown,
         "note": item.note,
     });
-    Some(
-        json!({ "number": name_order(order), "dishes": [dish], "note": order.note, "avoid_allergens": order.allergy.avoid }),
-    )
+    Some(json!({
+        "number": name_order(order),
+        "dishes": [dish],
+        "note": order.note,
+        "staff_notes": order.list_staff_notes(),
+        "avoid_allergens": avoided,
+        "for_others": &order.allergy.avoid - &avoided,
+        "unread": order.allergy.needs_reading(),
+    }))
 }
 
 /// The digest keeps a tablet from joining parts from before and after an edit.

@@ -61,7 +61,9 @@ fn name_question(question: &Question) -> &'static str {
         Question::ItemFails { .. } => "item_fails",
         Question::OrderOverdue { .. } => "overdue",
         Question::HoldingLimit { .. } => "holding_limit",
-        Question::AllergyConflict { .. } => "allergy_conflict",
+        Question::AllergyConflict { .. } | Question::AllergyUnread { .. } | Question::AllergenServed { .. } => {
+            "allergy_conflict"
+        }
         Question::RemoveFromCounter { .. } | Question::RemoveFromOven { .. } => "remove",
         _ => "other",
     }

@@ -1,5 +1,6 @@
 //! Builds the timeline of an order from its pizzas' attempts and the journal's notes of that time.
 
+mod consent;
 mod decisions;
 mod entry;
 mod pizzas;
@@ -48,6 +49,7 @@ pub fn build_timeline(source: &dyn Source, id: &OrderId, now: u64) -> Result<Opt
     let questions = decisions::list_questions(&subject, &context);
     let mut entries = vec![describe_arrival(order)];
     entries.extend(pizzas::list_entries(source, &subject, &context, &questions));
+    entries.extend(source.read_kitchen(|kitchen| consent::list_entries(order, kitchen)));
     entries.extend(questions.iter().map(decisions::Asked::describe));
     entries.extend(context.list_changes(order).chain(context.list_breaks(&subject)).chain(list_endings(order)));
     entries.sort_by_key(|entry| entry.wall);

@@ -23,7 +23,7 @@ use crate::http::state::peers::{addresses, host_of};
 
 /// Methods, request headers and exposed response headers that the CORS policy allows for pages served by another replica.
 const METHODS: HeaderValue = HeaderValue::from_static("GET, POST, PUT, PATCH, DELETE");
-const HEADERS: HeaderValue = HeaderValue::from_static("authorization, content-type");
+const HEADERS: HeaderValue = HeaderValue::from_static("authorization, content-type, brigade-actor");
 const EXPOSED: HeaderValue =
     HeaderValue::from_static("brigade-index, brigade-node, brigade-leader, brigade-pages, date");
 /// How long browsers may cache a preflight response, in seconds.

@@ -3,7 +3,8 @@
 use axum::extract::State;
 
 use brigade_api::kitchen::checklist::Checklist;
-use brigade_kitchen::{Kitchen, Role};
+use brigade_kitchen::allergens::Statement;
+use brigade_kitchen::{Kitchen, Recipe, Role};
 use brigade_web::webhook::alerts::ALERTS;
 
 use super::{cluster, upkeep};
@@ -39,11 +40,18 @@ pub async fn show(State(api): State<Api>) -> Answer<Checklist> {
             ("alerts", has_working_receiver(kitchen)),
             ("pizza", packed > 0),
         ];
-        if kitchen.recipes().any(|recipe| recipe.state_allergens().is_unconfirmed) {
+        if kitchen.recipes().any(|recipe| needs_allergen_check(recipe, kitchen)) {
             steps.insert(1, ("allergens", false));
         }
         Checklist::new(packed < TEST_PIZZAS_MAX, &steps)
     })
+}
+
+/// An owner may leave single allergens unknown, such as those that their law does not name.
+fn needs_allergen_check(recipe: &Recipe, kitchen: &Kitchen) -> bool {
+    let is_blank = |own: Statement| own.allergens.is_empty() && own.list_free().is_empty();
+    let is_unstated = || recipe.allergen_law.is_none() || recipe.list_statements().any(is_blank);
+    recipe.state_allergens().is_unconfirmed || (kitchen.rules().doubts_unstated() && is_unstated())
 }
 
 /// Returns true if someone besides the owner has access. The nodes' own tokens are added by their enrolment.

@@ -85,7 +85,9 @@ pub async fn show(
     let complete = |order: &Order, progress: GuestView, ticket: OrderView| {
         let kitchen = cluster.site.title.as_ref().unwrap_or(&cluster.kitchen).clone();
         let progress = GuestView { kitchen, replicas: replicas.clone(), ..progress };
+        let conflicts = ticket.allergy.filter(|_| order.awaits_hand_out()).into_iter().flat_map(|own| own.conflicts);
         GuestTicket::new(progress, ticket.items, ticket.lines, &order.note, &order.allergy)
+            .with_allergens(ticket.item_allergens, conflicts)
     };
     let open = |order: &Order, kitchen: &Kitchen, now| {
         is_signed(order).then(|| {
@@ -95,7 +97,10 @@ pub async fn show(
     };
     let closed = |closed @ ArchivedOrder { order, .. }: &ArchivedOrder| {
         is_signed(order).then(|| {
-            complete(order, api.node().with_kitchen(|kitchen| view(order, kitchen)), api.describe_closed(closed))
+            // A guest who has been served must see a correction too.
+            let mut corrected = closed.clone();
+            api.node().with_kitchen(|kitchen| kitchen.add_present_allergens(&mut corrected));
+            complete(order, api.node().with_kitchen(|kitchen| view(order, kitchen)), api.describe_closed(&corrected))
         })
     };
     let ticket = api.find_order_on_replica(&id, open, closed).await?.or(|| unknown(&id))?.body;

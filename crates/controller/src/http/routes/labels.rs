@@ -9,6 +9,8 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::label::{Bitmap, Label, Stock};
 use brigade_api::{Language, Message};
+use brigade_kitchen::dish::Allergens;
+use brigade_kitchen::orders::allergies::JudgedItem;
 use brigade_kitchen::{ArchivedOrder, Kitchen, Order, Pizza, PizzaId};
 
 use super::pizzas::{find_closed_order, find_open_order, unknown};
@@ -126,8 +128,8 @@ async fn find_label(
 fn build_label(kitchen: &Kitchen, language: Language, order: &Order, pizza: &Pizza) -> Option<Label> {
     let (item, ticket) = (pizza.item(), order.ticket.clone());
     let position = order.pizzas.iter().position(|id| *id == pizza.id)?;
-    let statement = pizza.state_allergens();
-    let conflicts = kitchen.list_item_conflicts(&order.allergy, &item, statement.clone());
+    let JudgedItem { statement, avoided, conflicts, .. } = kitchen.judge_pizza(order, pizza)?;
+    let name_all = |tags: &Allergens| tags.iter().map(ToString::to_string).collect();
     Some(Label {
         number: name_order(order),
         guest_name: ticket.guest_name,
@@ -138,11 +140,14 @@ fn build_label(kitchen: &Kitchen, language: Language, order: &Order, pizza: &Piz
         dish: name_recipe(&item.recipe, kitchen),
         extras: translate_extras(&item, kitchen, language),
         notes: vec![item.note, order.note.clone()],
-        allergens: statement.allergens.iter().map(ToString::to_string).collect(),
+        allergens: name_all(&statement.allergens),
         allergen_details: statement.details,
         allergens_unconfirmed: statement.is_unconfirmed,
-        avoided: order.allergy.avoid.iter().map(ToString::to_string).collect(),
-        conflicts: conflicts.iter().map(|conflict| conflict.allergen.to_string()).collect(),
+        allergens_unknown: name_all(&statement.unknown),
+        avoided: name_all(&avoided),
+        avoided_by_others: name_all(&(&order.allergy.avoid - &avoided)),
+        conflicts: name_all(&conflicts.into_iter().map(|conflict| conflict.allergen).collect()),
+        needs_reading: order.allergy.needs_reading(),
         code: format!("{}/{}", order.id, pizza.id),
     })
 }

@@ -1,14 +1,16 @@
 //! Handlers for editing an order, changing its items, cancelling one pizza, and undoing a collection.
 
+use std::collections::BTreeSet;
+
 use axum::extract::State;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use brigade_api::Timestamp;
-use brigade_api::allergy::AvoidedWord;
+use brigade_api::allergy::{AvoidedWord, check_fields};
 use brigade_api::fields::read_nullable;
 use brigade_api::kitchen::placing::ItemsBody;
-use brigade_kitchen::allergens::{Allergy, read_avoided};
+use brigade_kitchen::allergens::{Allergy, Conflict, read_avoided, read_avoided_by_item};
 use brigade_kitchen::dish::Allergens;
 use brigade_kitchen::item::{Item, read_optional_items};
 use brigade_kitchen::text::read_optional_line;
@@ -34,6 +36,19 @@ brigade_api::define_edit_body! {
     /// Accept all conflicts that the edited order has with its allergy. The decision is recorded.
     #[serde(default)]
     pub accept_allergen_conflicts: bool,
+    /// For each dish in `items`, the allergens that only its guest avoids. Count a dish with a quantity that many times.
+    /// This field and those below require rules version 11.
+    #[serde(default, deserialize_with = "read_avoided_by_item")]
+    #[schema(value_type = Vec<Vec<AvoidedWord>>)]
+    pub avoid_by_item: Vec<Allergens>,
+    /// Accept only these conflicts, as a refusal has listed them in `conflicts`. The decision is recorded.
+    #[serde(default)]
+    #[schema(value_type = Vec<Conflict>)]
+    pub accepted_conflicts: BTreeSet<Conflict>,
+    /// Adds a note by staff. It is kept apart from the guest's note, and no guest sees it.
+    #[serde(default)]
+    #[schema(min_length = 1, max_length = 300)]
+    pub staff_note: Option<String>,
 }
 
 /// `PATCH /v1/orders/{id}`: edits the time, the note or the items of an order, or adds an allergy.
@@ -57,21 +72,28 @@ pub async fn edit(
     State(api): State<Api>,
     requester: Requester,
     Id(Existing(id)): Id<Existing<OrderId>>,
-    Json(EditBody { items, note, ready_at, avoid_allergens, accept_allergen_conflicts }): Json<EditBody>,
+    Json(body): Json<EditBody>,
 ) -> Result<Answer<OrderView>, Problem> {
+    let EditBody { items, note, ready_at, avoid_by_item, accepted_conflicts: shown_conflicts, staff_note, .. } = body;
+    check_fields(items.as_deref(), &avoid_by_item, &shown_conflicts, staff_note.as_deref())
+        .map_err(|why| Problem::new(Kind::Invalid, why))?;
+    let mut allergy = Allergy::new(body.avoid_allergens);
+    allergy.staff_notes.extend(staff_note);
     let new_note = note.as_deref().unwrap_or_default();
     brigade_kitchen::item::check_note(new_note).map_err(|why| Problem::new(Kind::Invalid, why))?;
     items.as_deref().map_or(Ok(()), |items| check_items(items, new_note))?;
-    let is_mixed = !avoid_allergens.is_empty() && (items.is_some() || ready_at.is_some());
+    let is_written = Allergy::default().read_notes(note.as_deref().unwrap_or_default(), &[]);
+    let is_mixed =
+        (is_written || !allergy.is_empty() || !avoid_by_item.is_empty()) && (items.is_some() || ready_at.is_some());
     let time = ready_at.map(|time| Timing { ready_wall: time.map(|time| time.0), promise_ms: None });
     let mut asked = requester.context_from_headers()?;
-    if !avoid_allergens.is_empty() && items.is_none() {
+    if !allergy.avoid.is_empty() && items.is_none() {
         // The audit log outlasts the order, so it does not name the guest's allergens.
         asked.change = "allergy added".to_owned();
     }
-    let consent = accept_allergen_conflicts.then(|| sign_consent(&asked));
+    let consent = (body.accept_allergen_conflicts || !shown_conflicts.is_empty()).then(|| sign_consent(&asked));
     let edit =
-        OrderChange::Edit(Edit { items, note, ticket: None, time, allergy: Allergy::new(avoid_allergens), consent });
+        OrderChange::Edit(Edit { items, note, ticket: None, time, allergy, consent, shown_conflicts, avoid_by_item });
     change(&api, asked, id, edit).await.map_err(|problem| problem.warn_of_lost_allergy(is_mixed))
 }
 

@@ -1,5 +1,7 @@
 //! Handlers for placing, fetching, cancelling and collecting orders. See also `list` and `history`.
 
+use std::collections::BTreeSet;
+
 use axum::extract::State;
 use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -7,8 +9,8 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use brigade_api::Timestamp;
-use brigade_api::allergy::AvoidedWord;
-use brigade_kitchen::allergens::{Allergy, read_avoided};
+use brigade_api::allergy::{AvoidedWord, check_fields};
+use brigade_kitchen::allergens::{Allergy, Conflict, read_avoided, read_avoided_by_item};
 use brigade_kitchen::dish::Allergens;
 use brigade_kitchen::item::read_items;
 use brigade_kitchen::order::archive_key;
@@ -38,6 +40,15 @@ brigade_api::define_new_order_body! {
     /// Place the order even if its dishes conflict with `avoid_allergens`. The decision is recorded.
     #[serde(default)]
     pub accept_allergen_conflicts: bool,
+    /// For each dish in `items`, the allergens that only its guest avoids. Count a dish with a quantity that many times.
+    /// This field and those below require rules version 11.
+    #[serde(default, deserialize_with = "read_avoided_by_item")]
+    #[schema(value_type = Vec<Vec<AvoidedWord>>)]
+    pub avoid_by_item: Vec<Allergens>,
+    /// Accept only these conflicts, as a refusal has listed them in `conflicts`. The decision is recorded.
+    #[serde(default)]
+    #[schema(value_type = Vec<Conflict>)]
+    pub accepted_conflicts: BTreeSet<Conflict>,
 }
 
 impl NewOrderBody {
@@ -47,6 +58,8 @@ impl NewOrderBody {
             return Err(Problem::new(Kind::Invalid, "ready_at and promise_ms are mutually exclusive: send only one"));
         }
         self.ticket().check().map_err(|why| Problem::new(Kind::Invalid, why))?;
+        check_fields(Some(&self.items), &self.avoid_by_item, &self.accepted_conflicts, None)
+            .map_err(|why| Problem::new(Kind::Invalid, why))?;
         check_items(&self.items, &self.note)
     }
 
@@ -61,9 +74,12 @@ impl NewOrderBody {
     fn into_order(self, id: OrderId, asked: &AuditContext) -> NewOrder {
         let (ticket, ready_wall) = (self.ticket(), self.ready_at.map(|time| time.0));
         let Self { items, note, priority, promise_ms, .. } = self;
-        let allergy = Allergy::new(self.avoid_allergens);
-        let consent = (self.accept_allergen_conflicts && !allergy.is_empty()).then(|| sign_consent(asked));
-        NewOrder { id, items, note, priority, promise_ms, ticket, ready_wall, allergy, consent }
+        let mut allergy = Allergy::default();
+        allergy.restate(&self.avoid_allergens, &items, &self.avoid_by_item);
+        let shown_conflicts = self.accepted_conflicts;
+        let accepts = self.accept_allergen_conflicts || !shown_conflicts.is_empty();
+        let consent = (accepts && !allergy.is_empty()).then(|| sign_consent(asked));
+        NewOrder { id, items, note, priority, promise_ms, ticket, ready_wall, allergy, consent, shown_conflicts }
     }
 }
 

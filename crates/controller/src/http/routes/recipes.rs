@@ -4,7 +4,7 @@ use axum::extract::{Request, State};
 
 use brigade_kitchen::dish::{clean_titles, complete_side};
 use brigade_kitchen::{AuditContext, Command, RecipeId, Reply};
-use brigade_menu::DISHES_MAX;
+use brigade_menu::{Coverage, DISHES_MAX};
 use brigade_protocol::Id as IdText;
 use brigade_web::extract;
 
@@ -78,6 +78,7 @@ pub async fn put(
         let sent = fields.clone();
         clean_titles(fields);
         complete_side(id.as_str(), fields);
+        api.node().with_kitchen(|kitchen| Coverage::of(kitchen.recipes()).complete(fields, kitchen.recipe(&id)));
         // A client may send back the response to its last request.
         fields.remove("warnings").is_some() || *fields != sent
     })?;

@@ -19,6 +19,9 @@ brigade_api::define_incident_views! {
     /// The dishes that have gained an allergen.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub recipes: Vec<String>,
+    /// The guest's words that a person must read.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub words: Vec<String>,
 }
 
 impl IncidentView {
@@ -35,6 +38,7 @@ impl IncidentView {
             orders: Vec::new(),
             recipe: None,
             recipes: Vec::new(),
+            words: Vec::new(),
             device: None,
             ingredient: None,
             devices: Vec::new(),
@@ -99,7 +103,14 @@ impl IncidentView {
             }
             Question::OrderOverdue { order }
             | Question::HoldingLimit { order, .. }
+            | Question::AllergenServed { order, .. }
             | Question::AllergyConflict { order, .. } => self.order = Some(order.to_string()),
+            Question::AllergyUnread { order, words } => {
+                self.order = Some(order.to_string());
+                self.words = words.iter().cloned().collect();
+                // A client that does not know `words` must still show them.
+                self.question += &format!(". They wrote: {}", self.words.join(" | "));
+            }
             Question::NoOven(Stranded { recipe, cause, orders }) => {
                 (self.recipe, self.orders) =
                     (Some(recipe.to_string()), orders.iter().map(ToString::to_string).collect());
@@ -146,6 +157,8 @@ fn kind(question: &Question) -> &'static str {
         Question::MenuRestored { .. } => "menu_restored",
         Question::AllergyConflict { .. } => "allergy_conflict",
         Question::AllergenAdded(_) => "allergen_added",
+        Question::AllergyUnread { .. } => "allergy_unread",
+        Question::AllergenServed { .. } => "allergen_served",
         Question::PizzaTakenOut { .. } => "pizza_taken_out",
     }
 }

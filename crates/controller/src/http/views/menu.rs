@@ -8,6 +8,7 @@ use utoipa::ToSchema;
 use brigade_api::kitchen::menu::{read_offer, write_offer};
 use brigade_kitchen::Kitchen;
 use brigade_kitchen::allergens::AllergenDetails;
+use brigade_kitchen::dish::Allergens;
 use brigade_kitchen::ids::OptionId;
 use brigade_kitchen::menu::Outlook;
 use brigade_protocol::offer::{Offer, SoldOut};
@@ -24,6 +25,14 @@ brigade_api::define_offer_view! {
     /// The details of the options' allergens, keyed by ID.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub option_allergen_details: BTreeMap<OptionId, AllergenDetails>,
+    /// Allergens about which nobody has said anything. The dish may contain them.
+    #[serde(default, skip_serializing_if = "Allergens::is_empty")]
+    #[schema(value_type = Vec<String>)]
+    pub allergens_unknown: Allergens,
+    /// The same for each option that a guest can add.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schema(value_type = BTreeMap<OptionId, Vec<String>>)]
+    pub option_allergens_unknown: BTreeMap<OptionId, Allergens>,
 }
 
 brigade_api::define_menu_views!();
@@ -38,6 +47,8 @@ impl MenuView {
                 allergen_details: statement.details,
                 allergens_unconfirmed: statement.is_unconfirmed,
                 option_allergen_details: recipe.option_allergen_details.clone(),
+                allergens_unknown: statement.unknown,
+                option_allergens_unknown: recipe.list_unknown_in_toppings(),
             }
         });
         let marks = kitchen.marks().map(|(article, mark)| describe_sold_out(article, Some(*mark)));

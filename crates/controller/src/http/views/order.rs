@@ -4,10 +4,11 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use brigade_api::allergy::AllergyView;
-use brigade_kitchen::allergens::Statement;
 use brigade_kitchen::order::DiscardedPizza;
+use brigade_kitchen::orders::allergies::JudgedItem;
 use brigade_kitchen::orders::changes::UNDO_MS;
 use brigade_kitchen::{ArchivedOrder, Item, Kitchen, Millis, Order, OrderStatus, Pizza};
+use brigade_web::ticket::ItemAllergens;
 
 use crate::forecasts::Forecast;
 use crate::names::{name_option, name_recipe, name_size};
@@ -23,6 +24,12 @@ brigade_api::define_order_views! {
     /// The guest's allergy. Omitted if the order names none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allergy: Option<AllergyView>,
+    /// The unknown and the avoided allergens of the items, in the same order.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub item_allergens: Vec<ItemAllergens>,
+    /// Notes by staff, oldest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub staff_notes: Vec<String>,
 }
 
 impl OrderView {
@@ -38,21 +45,14 @@ impl OrderView {
     pub(in crate::http) fn with_lines<'a>(
         mut self,
         order: &Order,
-        pizzas: impl Iterator<Item = &'a Pizza> + Clone,
+        pizzas: impl Iterator<Item = &'a Pizza>,
         kitchen: &Kitchen,
     ) -> Self {
-        let of_pizzas = order.pizzas.iter().zip(&order.items).scan(pizzas.clone().peekable(), |rest, (id, item)| {
-            // A closed order has no row for a discarded pizza.
-            let by_recipe = || kitchen.recipe(&item.recipe).map(|recipe| recipe.state_item_allergens(item));
-            Some(
-                rest.next_if(|pizza| pizza.id == *id)
-                    .map(Pizza::state_allergens)
-                    .or_else(by_recipe)
-                    .unwrap_or_default(),
-            )
-        });
-        let statements = of_pizzas.chain(order.sides.iter().map(|side| side.state_allergens()));
-        let describe = |(n, (item, statement)): (usize, (&Item, Statement))| {
+        let judged = kitchen.judge_items(order, pizzas);
+        let conflicts = judged.iter().flat_map(|own| &own.conflicts).cloned().collect();
+        self.item_allergens =
+            judged.iter().map(|own| ItemAllergens::new(own.statement.unknown.clone(), own.avoided.clone())).collect();
+        let describe = |(n, (item, JudgedItem { statement, .. })): (usize, (&Item, JudgedItem))| {
             let line = LineView {
                 title: name_recipe(&item.recipe, kitchen),
                 side: n >= order.items.len(),
@@ -62,8 +62,9 @@ impl OrderView {
             };
             line.with_allergens(statement)
         };
-        self.lines = self.items.iter().zip(statements).enumerate().map(describe).collect();
-        self.allergy = AllergyView::of(&order.allergy, kitchen.list_conflicts(order, pizzas));
+        self.lines = self.items.iter().zip(judged).enumerate().map(describe).collect();
+        self.allergy =
+            AllergyView::of(&order.allergy, conflicts).map(|view| view.with_items(&order.allergy, &self.items));
         self
     }
 
@@ -102,6 +103,8 @@ impl OrderView {
             items: order.list_items(),
             lines: Vec::new(),
             allergy: None,
+            item_allergens: Vec::new(),
+            staff_notes: order.list_staff_notes(),
             note: Some(order.note.clone()).filter(|note| !note.is_empty()),
             placed_at: rfc3339(order.placed_wall),
             promised_at: rfc3339(order.promised_wall()),

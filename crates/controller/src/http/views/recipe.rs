@@ -8,7 +8,7 @@ use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
 use brigade_api::menu::MenuFinding;
-use brigade_kitchen::allergens::AllergenDetails;
+use brigade_kitchen::allergens::{AllergenDetails, Law};
 use brigade_kitchen::dish::{
     Allergens, Amounts, DishKind, FreeParams, Price, RecipeOption, RecipeSize, TemperatureRange,
 };
@@ -29,6 +29,19 @@ brigade_api::define_recipe_bodies! {
     /// The same details for the options, keyed by ID.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub option_allergen_details: BTreeMap<OptionId, AllergenDetails>,
+    /// The allergens that the plain dish is free of. Any other that it does not list is unknown. If null, a list that is not empty covers
+    /// the law. Default: unchanged if `allergens` is, and otherwise the law's. This field and the next two require rules version 11.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<AllergenId>>)]
+    pub free_of: Option<Option<Allergens>>,
+    /// The same for the options, keyed by ID.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schema(value_type = BTreeMap<OptionId, Option<Vec<AllergenId>>>)]
+    pub option_free_of: BTreeMap<OptionId, Option<Allergens>>,
+    /// The law whose allergens a list covers. Default: the menu's. If the menu has none, a list covers all 14.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(inline)]
+    pub allergen_law: Option<Law>,
 }
 
 impl PartialSchema for RecipeView {
@@ -61,6 +74,11 @@ impl RecipeBody {
     /// Returns the writable fields of a recipe.
     pub fn of(recipe: &Recipe) -> Self {
         let gates = recipe.gates;
+        // The null keeps a copy of this recipe from stating "none" with its empty list.
+        let show_free_of = |own: Option<&Allergens>, is_empty: bool| (own.is_some() || is_empty).then(|| own.cloned());
+        let show_topping = |(id, option): (&OptionId, &RecipeOption)| {
+            Some((id.clone(), show_free_of(recipe.option_free_of.get(id), option.allergens.is_empty())?))
+        };
         Self {
             title: recipe.title.clone(),
             prep_ms: recipe.prep_ms,
@@ -83,6 +101,9 @@ impl RecipeBody {
             allergens_unconfirmed: recipe.state_allergens().is_unconfirmed.then_some(true),
             allergen_details: recipe.allergen_details.clone(),
             option_allergen_details: recipe.option_allergen_details.clone(),
+            free_of: show_free_of(recipe.free_of.as_ref(), recipe.allergens.is_empty() && !recipe.kind.is_pizza()),
+            option_free_of: recipe.options.iter().filter_map(show_topping).collect(),
+            allergen_law: recipe.allergen_law,
             gates: GatesBody { prep: gates.prep.into(), bake: gates.bake.into(), finish: gates.finish.into() },
         }
     }
@@ -115,6 +136,9 @@ impl RecipeBody {
             allergens_unconfirmed: self.allergens_unconfirmed.unwrap_or(false),
             allergen_details: self.allergen_details,
             option_allergen_details: self.option_allergen_details,
+            free_of: self.free_of.flatten(),
+            option_free_of: self.option_free_of.into_iter().filter_map(|(id, own)| Some((id, own?))).collect(),
+            allergen_law: self.allergen_law,
             gates: Gates { prep: gates.prep.into(), bake: gates.bake.into(), finish: gates.finish.into() },
         }
     }

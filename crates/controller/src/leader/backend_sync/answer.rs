@@ -180,7 +180,7 @@ fn plan_with_allergies(
     let orders: Vec<AssignedOrder> = assigned
         .filter_map(|a| {
             let (id, items, note) = (order_id(&a.order)?, a.items.clone(), a.note.clone());
-            let allergy = OrderAllergy::find(allergies, &a.order, a.assignment);
+            let allergy = super::changes::find_allergy(kitchen, allergies, &a.order, a.assignment);
             // The order must not be made without its allergy. The backend takes it back.
             if !allergy.is_empty() && !kitchen.rules().knows_allergies() {
                 return None;

@@ -3,6 +3,8 @@
 use brigade_kitchen::feed::News;
 use brigade_kitchen::ticket::are_same_items;
 use brigade_kitchen::{Command, Edit, Kitchen, Order, OrderChange, OrderId, Timing};
+use brigade_protocol::Id;
+use brigade_protocol::allergens::Allergy;
 use brigade_protocol::envelope::OrderAllergy;
 use brigade_protocol::exchange::ItemChange;
 
@@ -28,11 +30,17 @@ pub(super) fn plan_change(kitchen: &Kitchen, change: &ItemChange, allergies: &[O
         edit.ticket = Some(details.ticket);
     }
     if rules.knows_allergies() {
-        edit.allergy = OrderAllergy::find(allergies, &order, assignment);
+        edit.allergy = find_allergy(kitchen, allergies, &order, assignment);
         // A note must arrive even if staff have just changed the items.
         edit.items.take_if(|items| previous == std::slice::from_ref(items));
     }
     Some(Command::ChangeOrder { order: id, change: OrderChange::BackendEdit { assignment, number, edit, revision } })
+}
+
+/// Returns the parts of an order's allergy that the kitchen's rules know. Without the others, every dish is checked.
+pub(super) fn find_allergy(kitchen: &Kitchen, allergies: &[OrderAllergy], order: &Id, assignment: u64) -> Allergy {
+    let allergy = OrderAllergy::find(allergies, order, assignment);
+    if kitchen.rules().reads_notes() { allergy } else { allergy.without_later_parts() }
 }
 
 /// A READY order is in the archive, so the state machine decides about its request, unless the answer is already on its way.

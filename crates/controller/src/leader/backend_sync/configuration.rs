@@ -23,7 +23,9 @@ pub(super) fn list_steps(kitchen: &Kitchen, configuration: &Configuration) -> Ve
     let restored = list_parts(&configuration.restore_recipes, &configuration.restore_settings);
     let mut steps = track_originals(kitchen, &replaced, &restored);
     let change = |(name, body)| Some((format!("recipe {name}"), change_recipe(kitchen, name, body).transpose()?));
-    steps.extend(configuration.recipes.iter().filter_map(change));
+    // A dish that leaves the menu gets the corrections of its toppings only once it has left.
+    let (removed, stored): (Vec<_>, Vec<_>) = configuration.recipes.iter().partition(|(_, body)| body.is_null());
+    steps.extend(removed.into_iter().chain(stored).filter_map(change));
     if !configuration.settings.is_empty() {
         let settings = read_settings(kitchen.settings(), &configuration.settings).map_err(|fault| fault.why);
         let command = settings.and_then(|settings| check_rules(kitchen, Command::Configure { settings }));

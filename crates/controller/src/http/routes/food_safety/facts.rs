@@ -4,6 +4,7 @@ use axum::response::Response;
 use serde_json::{Map, Value};
 
 use brigade_api::Language;
+use brigade_kitchen::allergens::Statement;
 use brigade_report::{PizzaFinder, write_inspector_workbook};
 
 use super::super::files::attach_workbook;
@@ -24,7 +25,11 @@ pub(super) async fn add_facts(api: &Api, mut items: Vec<Item>) -> Result<Vec<Ite
         let mut finder = PizzaFinder::new(source);
         for item in &mut items {
             let Some(facts) = finder.find(item["line"].as_str().unwrap_or_default())? else { continue };
-            let allergens = facts.packed.map(|pizza| brigade_menu::format_allergens(&pizza.state_allergens()));
+            // A pizza's row does not say what it is free of, so an empty list must not become "none".
+            let format = |own: Statement| {
+                if own == Statement::default() { String::new() } else { brigade_menu::format_allergens(&own) }
+            };
+            let allergens = facts.packed.map(|pizza| format(pizza.state_allergens()));
             let fields =
                 [("daily_number", facts.daily_number.map(|number| number.to_string())), ("allergens", allergens)];
             item.extend(fields.into_iter().filter_map(|(name, text)| Some((name.to_owned(), text?.into()))));
