@@ -12,7 +12,7 @@ use brigade_protocol::ids::OptionId;
 use brigade_protocol::offer::OptionOffer;
 use brigade_web::guest::{GuestLink, GuestQuery, GuestView, LinkQuery, Stage, Subject};
 use brigade_web::rfc3339;
-use brigade_web::ticket::{GuestTicket, LineView};
+use brigade_web::ticket::{GuestTicket, ItemAllergens, LineView};
 
 use super::extract::{Client, Id, Query};
 use super::orders::{find, unknown};
@@ -110,7 +110,15 @@ fn view(backend: &Backend, row: &OrderRow) -> GuestTicket {
         expected_at: forecast.p50_wall.max(requested).map(rfc3339),
         replicas: Vec::new(),
     };
-    GuestTicket::new(progress, row.body.items.clone(), lines, &row.body.note, &row.to_confirmed_allergy())
+    let allergy = row.to_confirmed_allergy();
+    let describe = |(item, avoided)| {
+        ItemAllergens::new(kitchen.map(|own| own.state_item(item).unknown).unwrap_or_default(), avoided)
+    };
+    let item_allergens = row.body.items.iter().zip(allergy.list_avoided(&row.body.items)).map(describe).collect();
+    let waiting = kitchen.filter(|_| row.standing.awaits_hand_out());
+    let conflicts = waiting.into_iter().flat_map(|kitchen| kitchen.list_open_conflicts(&row.body.items, &allergy));
+    GuestTicket::new(progress, row.body.items.clone(), lines, &row.body.note, &allergy)
+        .with_allergens(item_allergens, conflicts)
 }
 
 fn describe_line(item: &protocol::Item, kitchen: Option<Listing<'_>>) -> LineView {

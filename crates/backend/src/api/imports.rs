@@ -51,8 +51,8 @@ pub(super) struct Arrival {
     pub payload: Value,
     /// None if an operator retries the message.
     pub sender: Option<Holder>,
-    /// True if an operator accepts the conflicts with the guest's allergy.
-    pub accepts_conflicts: bool,
+    /// An operator's decision about the conflicts with the guest's allergy.
+    pub consent: refused_imports::RetryBody,
 }
 
 /// `POST /v1/imports/{id}`: places or cancels an order, using another platform's format.
@@ -94,7 +94,7 @@ pub async fn import(
         owner: client.holder.owner(),
         payload,
         sender: Some(client.holder.clone()),
-        accepts_conflicts: false,
+        consent: Default::default(),
     };
     match brigade_web::parse_json(&headers, &bytes) {
         Ok(payload) => receive(&backend, arrive(payload), entry).await,
@@ -122,7 +122,8 @@ async fn apply(backend: &Backend, arrival: &Arrival, entry: AuditEntry) -> Resul
     let entry = AuditEntry { object: format!("orders/{id}"), ..entry };
     match (intent, &arrival.sender) {
         (Intent::Place(mut body), sender) => {
-            body.accept_allergen_conflicts = arrival.accepts_conflicts;
+            body.accept_allergen_conflicts = arrival.consent.accept_allergen_conflicts;
+            body.accepted_conflicts.clone_from(&arrival.consent.accepted_conflicts);
             let (origin, due_wall) = (read_origin(platform, payload), read_due_time(platform, payload, mapping));
             let source =
                 Source { platform, mapping, owner: &arrival.owner, origin, due_wall, is_retry: sender.is_none() };

@@ -1,5 +1,7 @@
 //! Endpoints to edit an order, and to change its items.
 
+use std::collections::BTreeSet;
+
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::{Extension, Json as JsonBody};
@@ -9,10 +11,11 @@ use utoipa::ToSchema;
 use crate::orders::new_order::NewOrder;
 use crate::store::{AuditEntry, OrderRow};
 use crate::{Backend, OrderEdit};
+use brigade_api::allergy::check_fields;
 use brigade_api::backend::order::ItemsBody;
 use brigade_api::fields::read_nullable;
 use brigade_protocol as protocol;
-use brigade_protocol::allergens::read_avoided;
+use brigade_protocol::allergens::{Allergy, Conflict, read_avoided, read_avoided_by_item};
 use brigade_protocol::dish::Allergens;
 use brigade_protocol::item::{Item, read_optional_items};
 use brigade_types::text::read_optional_line;
@@ -66,6 +69,18 @@ brigade_api::define_edit_body! {
     /// Accept all conflicts that the order has after this edit. The decision is recorded.
     #[serde(default)]
     accept_allergen_conflicts: bool,
+    /// For each dish in `items`, the allergens that only its guest avoids. Count a dish with a quantity that many times.
+    #[serde(default, deserialize_with = "read_avoided_by_item")]
+    #[schema(value_type = Vec<Vec<String>>)]
+    avoid_by_item: Vec<Allergens>,
+    /// Accept only these conflicts, as a refusal has listed them in `conflicts`. The decision is recorded.
+    #[serde(default)]
+    #[schema(value_type = Vec<Conflict>)]
+    accepted_conflicts: BTreeSet<Conflict>,
+    /// Adds a note by staff. It is kept apart from the guest's note, and no guest sees it.
+    #[serde(default)]
+    #[schema(min_length = 1, max_length = 300)]
+    staff_note: Option<String>,
 }
 
 /// `PATCH /v1/orders/{id}`: asks the kitchen to edit the time, the note, the allergy or the items of an order.
@@ -96,16 +111,28 @@ pub async fn edit(
     Client(client): Client,
     Extension(entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
-    Json(EditBody { items, note, ready_at, avoid_allergens, accept_allergen_conflicts }): Json<EditBody>,
+    Json(body): Json<EditBody>,
 ) -> Result<(StatusCode, JsonBody<OrderView>), Problem> {
+    let EditBody { items, note, ready_at, avoid_by_item, accepted_conflicts, staff_note, .. } = body;
     let note_fault = note.as_deref().and_then(|note| protocol::item::check_note(note).err());
     if let Some(fault) = note_fault.or_else(|| NewOrder::find_item_fault(items.as_ref()?)) {
         return Err(Problem::new(Kind::Invalid, fault));
     }
-    let is_mixed = !avoid_allergens.is_empty() && (items.is_some() || ready_at.is_some());
-    let ready_wall = ready_at.map(|time| time.map(|time| time.0));
-    let edit =
-        OrderEdit { items, note, ready_wall, avoid_allergens, accept_allergen_conflicts, ..OrderEdit::default() };
+    check_fields(items.as_deref(), &avoid_by_item, &accepted_conflicts, staff_note.as_deref())
+        .map_err(|why| Problem::new(Kind::Invalid, why))?;
+    let edit = OrderEdit {
+        items,
+        note,
+        ready_wall: ready_at.map(|time| time.map(|time| time.0)),
+        avoid_allergens: body.avoid_allergens,
+        accept_allergen_conflicts: body.accept_allergen_conflicts,
+        avoid_by_item,
+        accepted_conflicts,
+        staff_note,
+        ..OrderEdit::default()
+    };
+    let is_written = Allergy::default().read_notes(edit.note.as_deref().unwrap_or_default(), &[]);
+    let is_mixed = (is_written || edit.names_allergy()) && (edit.items.is_some() || edit.ready_wall.is_some());
     let edited = backend.edit_order(&find(&backend, &client, &id).await?, edit, entry).await;
     let row = edited.map_err(|error| Problem::from(error).warn_of_lost_allergy(is_mixed))?;
     Ok(show_edited(&backend, &row))

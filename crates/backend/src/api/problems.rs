@@ -98,7 +98,7 @@ problems! {
     Storage = 503 "storage" "Database unavailable",
     /// The kitchen has not sent its present menu.
     MenuUnknown = 404 "menu-unknown" "Menu unknown",
-    /// A dish conflicts with the guest's allergy, and the request does not accept that.
+    /// A dish conflicts with the guest's allergy, and the request does not accept those in `conflicts`.
     AllergenConflict = 409 "allergen-conflict" "Allergen conflict",
 }
 
@@ -183,7 +183,8 @@ impl From<PlaceError> for Problem {
             PlaceError::Closed { opens_wall } => {
                 Self::new(Kind::KitchenClosed, detail).with("opens_at", opens_wall.map(brigade_web::rfc3339))
             }
-            PlaceError::AllergenConflict(_) => Self::new(Kind::AllergenConflict, detail),
+            PlaceError::AllergenConflict(named) => Self::new(Kind::AllergenConflict, detail)
+                .with("conflicts", serde_json::json!(crate::orders::refusals::parse_conflicts(&named))),
             PlaceError::NoAllergies => {
                 Self::new(Kind::NoKitchen, detail).with("field", "avoid_allergens").retry_after(600)
             }

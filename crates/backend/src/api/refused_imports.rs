@@ -9,6 +9,7 @@ use utoipa::ToSchema;
 
 use brigade_api::backend::import::RefusedImportView;
 use brigade_protocol as protocol;
+use brigade_protocol::allergens::Conflict;
 use brigade_web::{Items, rfc3339};
 
 use super::extract::{Id, MaybeJson, Operator};
@@ -19,7 +20,7 @@ use crate::Backend;
 use crate::import::{ImportError, Intent, import_order, is_square_event, read_origin, read_reference};
 use crate::input::make_printable;
 use crate::orders::order::State as OrderState;
-use crate::orders::refusals::extract_conflicts;
+use crate::orders::refusals::{extract_conflicts, parse_conflicts};
 use crate::store::{self, AuditEntry, Connection, Error, RefusedImport};
 
 const REASON_CHARS_MAX: usize = 500;
@@ -102,6 +103,9 @@ pub(super) struct RefusedOrder {
     /// The conflicts with the guest's allergy in English, if the last try was refused for them.
     #[serde(skip_serializing_if = "Option::is_none")]
     allergen_conflicts: Option<String>,
+    /// The same conflicts, as `accepted_conflicts` takes them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    conflicts: Vec<Conflict>,
 }
 
 /// The decision that comes with a retry.
@@ -109,7 +113,11 @@ pub(super) struct RefusedOrder {
 pub(super) struct RetryBody {
     /// Make the order even if a dish conflicts with the guest's allergy. The decision is recorded.
     #[serde(default)]
-    accept_allergen_conflicts: bool,
+    pub accept_allergen_conflicts: bool,
+    /// Accept only these of the import's `conflicts`.
+    #[serde(default)]
+    #[schema(value_type = Vec<Conflict>)]
+    pub accepted_conflicts: std::collections::BTreeSet<Conflict>,
 }
 
 /// `GET /v1/refused-imports/{id}`: returns a refused import with its payload.
@@ -136,7 +144,14 @@ pub async fn show(
             Ok(Intent::Cancel | Intent::Ignore) | Err(ImportError::Format(_) | ImportError::Invalid(_)) => (None, None),
         };
     let allergen_conflicts = extract_conflicts(&import.reason).map(str::to_owned);
-    Ok(JsonBody(RefusedOrder { import: describe(import), unknown_group, avoid_allergens, allergen_conflicts }))
+    let conflicts = allergen_conflicts.as_deref().map(parse_conflicts).unwrap_or_default();
+    Ok(JsonBody(RefusedOrder {
+        import: describe(import),
+        unknown_group,
+        avoid_allergens,
+        allergen_conflicts,
+        conflicts,
+    }))
 }
 
 /// `POST /v1/refused-imports/{id}/retry`: imports the payload again, for the shop that sent it.
@@ -162,12 +177,10 @@ pub async fn retry(
     Operator(_): Operator,
     Extension(entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
-    MaybeJson(body): MaybeJson<RetryBody>,
+    MaybeJson(consent): MaybeJson<RetryBody>,
 ) -> Result<Response, Problem> {
     let RefusedImport { platform, client: owner, payload, revision, .. } = find(&backend, &id).await?;
-    let accepts_conflicts = body.accept_allergen_conflicts;
-    let response =
-        receive(&backend, Arrival { platform, owner, payload, sender: None, accepts_conflicts }, entry).await?;
+    let response = receive(&backend, Arrival { platform, owner, payload, sender: None, consent }, entry).await?;
     forget(&backend, id, revision).await?;
     Ok(response)
 }

@@ -26,6 +26,9 @@ brigade_api::define_backend_order_views! {
     /// Allergens that were added to the order, but that its kitchen has not confirmed. They are not part of `allergy`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub requested_allergens: Vec<String>,
+    /// Notes by staff, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub staff_notes: Vec<String>,
 }
 
 impl OrderView {
@@ -65,13 +68,30 @@ impl OrderView {
             placed_at: rfc3339(row.placed_wall),
             changed_at: rfc3339(row.changed_wall),
             allergy: describe_allergy(row, backend),
+            staff_notes: row
+                .amendment
+                .allergy
+                .staff_notes
+                .iter()
+                .filter(|own| **own != row.body.note)
+                .cloned()
+                .collect(),
             requested_allergens: row.amendment.undelivered.iter().map(ToString::to_string).collect(),
         }
     }
 }
 
 fn describe_allergy(row: &OrderRow, backend: &Backend) -> Option<AllergyView> {
-    let allergy = row.has_allergy().then(|| row.to_confirmed_allergy())?;
+    let mut allergy = row.to_confirmed_allergy();
+    if row.standing.awaits_hand_out() {
+        // The kitchen reports unread words only with an edit.
+        let avoid = allergy.avoid.clone();
+        allergy.read_notes(&row.body.note, &row.body.items);
+        allergy.avoid = avoid;
+    }
+    if allergy.is_empty() {
+        return None;
+    }
     let directory = backend.kitchens.directory();
     let kitchen = row.standing.kitchen.as_ref().filter(|_| row.standing.awaits_hand_out());
     let kitchen = kitchen.and_then(|id| directory.find(id, backend.options(), backend.core.now()));
@@ -79,6 +99,7 @@ fn describe_allergy(row: &OrderRow, backend: &Backend) -> Option<AllergyView> {
         &allergy,
         kitchen.map(|kitchen| kitchen.list_open_conflicts(&row.body.items, &allergy)).unwrap_or_default(),
     )
+    .map(|view| view.with_items(&allergy, &row.body.items))
 }
 
 fn name_kitchen(kitchen: &Id, backend: &Backend) -> Option<String> {

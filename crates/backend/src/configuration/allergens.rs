@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use brigade_kitchen::{Recipe, Rules};
+use brigade_menu::Coverage;
 use brigade_protocol::Id;
 
 use super::editor::Configurations;
@@ -12,8 +13,9 @@ use super::menu::read_entry;
 use crate::store::{self, Error};
 
 const UNCONFIRMED: &str = "allergens_unconfirmed";
-/// The fields that a kitchen before rules version 10 rejects.
-const LATER_FIELDS: [&str; 3] = [UNCONFIRMED, "allergen_details", "option_allergen_details"];
+/// The fields that a kitchen of an earlier release may reject.
+const LATER_FIELDS: [&str; 6] =
+    [UNCONFIRMED, "allergen_details", "option_allergen_details", "free_of", "option_free_of", "allergen_law"];
 
 type Recipes = BTreeMap<Id, Value>;
 
@@ -41,27 +43,30 @@ impl Configurations {
 /// A recipe that omits `allergens_unconfirmed` keeps the old value, and its lists are made to agree with their details. An invalid recipe is
 /// left to the checks.
 fn complete_all(new: &mut Recipes, old: &Recipes) {
+    let old: BTreeMap<&Id, Recipe> = old.iter().filter_map(|entry| Some((entry.0, read_entry(entry)?))).collect();
+    let coverage = Coverage::of(old.values());
     for (id, body) in new {
         brigade_api::json::make_numbers_whole(body);
+        let before = old.get(id);
+        body.as_object_mut().into_iter().for_each(|fields| coverage.complete(fields, before));
         let Some(sent) = read_entry((id, body)) else { continue };
-        let before = old.get_key_value(id).and_then(read_entry);
         let mut recipe = sent.clone();
         if body.get(UNCONFIRMED).is_none() {
-            recipe.allergens_unconfirmed = before.as_ref().is_some_and(|before| before.allergens_unconfirmed);
+            recipe.allergens_unconfirmed = before.is_some_and(|before| before.allergens_unconfirmed);
         }
-        recipe.reconcile_allergens(before.as_ref());
+        recipe.reconcile_allergens(before);
         if recipe != sent {
             write_allergens(&recipe, body);
         }
     }
 }
 
-/// Rewrites a recipe for a kitchen that knows only lists of allergens.
-pub(crate) fn remove_details(id: &Id, body: &mut Value) {
+/// Rewrites a recipe for a kitchen with older rules.
+pub(crate) fn remove_details(id: &Id, body: &mut Value, rules: Rules) {
     if LATER_FIELDS.iter().any(|name| body.get(name).is_some())
         && let Some(mut recipe) = read_entry((id, body))
     {
-        recipe.fit_allergens_to(Rules::FIRST);
+        recipe.fit_allergens_to(rules);
         write_allergens(&recipe, body);
     }
 }

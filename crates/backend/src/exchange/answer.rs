@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use brigade_kitchen::Rules;
 use brigade_protocol::Id;
 use brigade_protocol::envelope::{AnswerEnvelope, OrderAllergy, RequestEnvelope};
 use brigade_protocol::exchange::{Assignment, Cancellation, Configuration, ExchangeAnswer, Held};
@@ -91,8 +92,13 @@ impl Exchange {
         }
         let mut configuration = Box::pin(self.core.store().layers(kitchen, self.core.now().wall)).await?.merge();
         configuration.version = configuration.version.min(followed.saturating_add(VERSION_STEP_MAX));
-        if request.allergies.is_none() {
-            configuration.recipes.iter_mut().for_each(|(id, body)| remove_details(id, body));
+        let reported = self.kitchens.directory().row(kitchen).and_then(|row| row.report.as_ref()?.rules);
+        let rules = match request.allergies {
+            Some(_) => reported.map_or(Rules::ALLERGIES, Rules).max(Rules::ALLERGIES),
+            None => Rules::FIRST,
+        };
+        if !rules.doubts_unstated() {
+            configuration.recipes.iter_mut().for_each(|(id, body)| remove_details(id, body, rules));
         }
         Ok((configuration.version > followed).then_some(configuration))
     }

@@ -7,7 +7,7 @@ use serde_json::{Number, Value, json};
 use brigade_types::ids::is_id;
 use brigade_types::item::{Item, Part};
 
-use super::allergies::is_understood;
+use super::allergies::write_answer;
 use super::groups::names_removal;
 use super::mapping::clean_text;
 use super::{Group, ImportError, Mapping, refuse};
@@ -36,12 +36,15 @@ type Portions = BTreeMap<String, BTreeMap<Part, f64>>;
 impl Mapping {
     pub(super) fn translate_line(&self, line: &Line) -> Result<Item, ImportError> {
         let mut sizes = Vec::from_iter(line.size.clone().filter(|key| !self.ignore.contains(key)));
-        let (mut notes, mut portions) = (Vec::from_iter(line.note.clone()), Portions::new());
+        let (mut notes, mut portions) =
+            (Vec::from_iter(line.note.as_deref().map(|note| self.mark_answers(note))), Portions::new());
+        let mut answers = Vec::new();
         for modifier in &line.modifiers {
             match self.resolve_modifier(modifier)? {
                 (Group::Ignore, _) => {}
                 (Group::Allergy, _) if modifier.quantity == 0.0 => {}
-                (Group::Note | Group::Allergy, key) => notes.push(key),
+                (Group::Allergy, key) => answers.push(key),
+                (Group::Note, key) => notes.push(key),
                 (_, key) if self.sizes.contains_key(&key) => sizes.extend((modifier.quantity > 0.0).then_some(key)),
                 // A removal that was not chosen must not remove anything.
                 (group, _) if group.removes() && modifier.quantity == 0.0 => {}
@@ -56,6 +59,8 @@ impl Mapping {
         if sizes.len() > 1 {
             return Err(refuse("an item has two sizes: send only one"));
         }
+        // Every word after an answer counts as a part of it.
+        notes.extend(answers);
         notes.retain(|note| !note.trim().is_empty());
         let item = json!({
             "recipe": find_id(&line.product, self.recipes.get(&line.product))?,
@@ -104,7 +109,15 @@ impl Mapping {
         let own = (!self.lists_modifier(&both) || self.find_group(name).is_some()).then_some(name);
         let means_removal = self.options.get(value).is_some_and(|choice| !choice.is_added());
         let answer = shown.as_deref().unwrap_or(value);
-        let as_answer = || Ok((Group::Allergy, format!("{name}: {answer}")));
+        let as_answer = || {
+            Ok((
+                Group::Allergy,
+                write_answer(
+                    groups.iter().rfind(|own| self.asks_for_allergies(own)).map_or(name, |own| own.trim()),
+                    answer,
+                ),
+            ))
+        };
         match self.combine_groups(outer.chain(own)) {
             Ok(group)
                 if self.options.contains_key(&both)
@@ -118,7 +131,7 @@ impl Mapping {
             _ if self.ignore.contains(value) => as_listed(value),
             Ok(group) => Ok((group, value.to_owned())),
             Err(_) if means_removal || self.sizes.contains_key(value) => as_listed(value),
-            Err(unknown) if self.asks_for_allergies(unknown) && is_understood(unknown, answer) => as_answer(),
+            Err(unknown) if self.asks_for_allergies(unknown) => as_answer(),
             Err(unknown) => Err(refuse_group(unknown)),
         }
     }

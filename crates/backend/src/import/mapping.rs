@@ -8,8 +8,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use brigade_types::Millis;
+use brigade_types::allergens::Allergy;
+use brigade_types::allergens::words::read_note;
 use brigade_types::ids::{OptionId, RecipeId};
-use brigade_types::item::Choice;
+use brigade_types::item::{Choice, NOTE_CHARS_MAX};
 use brigade_types::text::{clean_line, is_control};
 use brigade_web::Timestamp;
 
@@ -82,14 +84,24 @@ impl Mapping {
             item.check().map_err(refuse)?;
             items.extend(std::iter::repeat_n(item, line.count));
         }
-        let mut avoided = self.read_note_allergens(order.note.as_deref().unwrap_or_default());
-        avoided.extend(order.lines.iter().flat_map(|line| self.read_line_allergens(line)));
+        // An ignored product may carry the answers.
+        let ignored = order.lines.iter().filter(|line| self.ignore.contains(&line.product));
+        let notes = order
+            .note
+            .iter()
+            .map(|note| self.mark_answers(note))
+            .chain(ignored.flat_map(|line| self.list_answers(line)));
+        let note = clean_text(Some(&Vec::from_iter(notes.filter(|note| !note.trim().is_empty())).join("; ")));
+        // A value that is mapped to a topping is in no note, but may still name an allergen.
+        let answers = order.lines.iter().flat_map(|line| self.list_answers(line));
+        let mut allergy = Allergy::new(answers.flat_map(|answer| read_note(&answer).allergens).collect());
+        allergy.read_notes(&format!("{note:.NOTE_CHARS_MAX$}"), &items);
         // Long names are truncated. Long notes are rejected instead, because a note may mention an allergy.
         let shorten = |text: Option<&str>, max| clean_text(text).chars().take(max).collect::<String>();
         Ok(Intent::Place(serde_json::from_value(json!({
             "items": items,
-            "avoid_allergens": avoided,
-            "note": clean_text(order.note.as_deref()),
+            "avoid_allergens": allergy.avoid,
+            "note": note,
             "display_number": shorten(Some(&order.number), 16),
             "guest_name": shorten(order.guest_name.as_deref(), 100),
             "reference": order.reference,

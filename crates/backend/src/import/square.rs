@@ -170,9 +170,9 @@ fn convert_line(item: LineItem, mapping: &Mapping) -> Result<Line, ImportError> 
     // other such name is a group and its value, because a note removes no topping.
     let is_answer = |m: &Modifier| {
         m.catalog_object_id.is_none()
-            && m.name
-                .split_once(": ")
-                .is_some_and(|(question, _)| is_question(question) && mapping.find_group(question).is_none())
+            && m.name.split_once(": ").is_some_and(|(question, _)| {
+                is_question(question) && mapping.find_group(question).is_none() && !mapping.asks_for_allergies(question)
+            })
             && !mapping.lists_modifier(&m.name)
     };
     let (answers, modifiers): (Vec<_>, Vec<_>) = item.modifiers.into_iter().partition(is_answer);

@@ -1,6 +1,7 @@
 //! Copies the details of allergens from the kitchens' whole menus into the directory, when a request needs them.
 //!
-//! A report lists only whole allergens. Until the details are loaded, "may contain" therefore counts as "contains".
+//! A report lists only whole allergens. Until the details are loaded, "may contain" therefore counts as "contains", and
+//! a list with an unknown allergen as unconfirmed.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
@@ -75,5 +76,6 @@ impl Loaded {
 }
 
 fn has_details(recipe: &Recipe) -> bool {
-    !recipe.allergen_details.is_empty() || !recipe.option_allergen_details.is_empty()
+    let is_incomplete = recipe.list_statements().any(|own| !own.unknown.is_empty());
+    is_incomplete || !recipe.allergen_details.is_empty() || !recipe.option_allergen_details.is_empty()
 }

@@ -13,12 +13,12 @@ use super::directory::Listing;
 impl Listing<'_> {
     pub(crate) fn state_dish(&self, recipe: &Id) -> Statement {
         let reported = self.report.menu.get(recipe).map(|offer| &offer.allergens);
-        add_details(reported, self.find_recipe(recipe).map(Recipe::state_allergens))
+        self.add_details(reported, self.find_recipe(recipe).map(Recipe::state_allergens))
     }
 
     pub(crate) fn state_option(&self, recipe: &Id, option: &OptionId) -> Statement {
         let reported = self.report.menu.get(recipe).and_then(|offer| Some(&offer.options.get(option)?.allergens));
-        add_details(reported, self.find_recipe(recipe).and_then(|recipe| recipe.state_option_allergens(option)))
+        self.add_details(reported, self.find_recipe(recipe).and_then(|recipe| recipe.state_option_allergens(option)))
     }
 
     pub(crate) fn state_item(&self, item: &Item) -> Statement {
@@ -35,14 +35,32 @@ impl Listing<'_> {
         if allergy.is_empty() {
             return BTreeSet::new();
         }
-        let list = |item: &Item| {
-            let recipe = Id::from(&item.recipe);
-            let kind = self.report.menu.get(&recipe).map(|offer| offer.kind).unwrap_or_default();
+        let list = |(item, avoided): (&Item, Allergens)| {
             let mut statement = self.state_item(item);
-            statement.is_unconfirmed |= self.state_dish(&recipe).is_undeclared(kind);
-            allergy.list_conflicts(item, &statement)
+            if !self.find_rules().doubts_unstated() {
+                // Such a kitchen marks no list as incomplete.
+                let recipe = Id::from(&item.recipe);
+                let kind = self.report.menu.get(&recipe).map(|offer| offer.kind).unwrap_or_default();
+                statement.is_unconfirmed |= self.state_dish(&recipe).is_undeclared(kind);
+            }
+            Allergy::new(avoided).list_conflicts(item, &statement)
         };
-        items.iter().flat_map(list).filter(|conflict| !allergy.has_accepted(conflict)).collect()
+        let all = items.iter().zip(allergy.list_avoided(items)).flat_map(list);
+        all.filter(|conflict| !allergy.has_accepted(conflict)).collect()
+    }
+
+    /// The details count only if they are about the reported allergens.
+    fn add_details(&self, reported: Option<&Allergens>, detailed: Option<Statement>) -> Statement {
+        let Some(tags) = reported else { return state_unknown() };
+        let listed = Statement::new(tags.clone(), AllergenDetails::default(), false);
+        let Some(mut detailed) = detailed.filter(|detailed| detailed.allergens == listed.allergens) else {
+            return listed;
+        };
+        if !self.find_rules().doubts_unstated() {
+            detailed.unknown.clear();
+            detailed.is_unconfirmed = listed.is_unconfirmed;
+        }
+        detailed
     }
 
     fn find_recipe(&self, recipe: &Id) -> Option<&Recipe> {
@@ -54,14 +72,4 @@ impl Listing<'_> {
 
 pub(crate) fn state_unknown() -> Statement {
     Statement::new(Allergens::new(), AllergenDetails::default(), true)
-}
-
-/// The details count only if they are about the reported allergens.
-fn add_details(reported: Option<&Allergens>, detailed: Option<Statement>) -> Statement {
-    let Some(tags) = reported else { return state_unknown() };
-    let mut statement = Statement::new(tags.clone(), AllergenDetails::default(), false);
-    if let Some(detailed) = detailed.filter(|detailed| detailed.allergens == statement.allergens) {
-        statement.details = detailed.details;
-    }
-    statement
 }

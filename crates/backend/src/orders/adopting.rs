@@ -158,6 +158,8 @@ async fn insert(
         // The allergy is not part of the account. The same transaction adds it.
         avoid_allergens: Default::default(),
         accept_allergen_conflicts: false,
+        avoid_by_item: Vec::new(),
+        accepted_conflicts: Default::default(),
     };
     let mut row = OrderRow::new(recalled.order.clone(), body, owner, standing, placed_wall);
     row.amendment.number = recalled.answered;

@@ -1,18 +1,23 @@
 //! Keeps an order's allergy. Backend and kitchen each add the other's copy to their own, so the order of their messages does not matter.
 
+use std::collections::BTreeSet;
+
 use brigade_protocol::Id;
-use brigade_protocol::allergens::{Allergy, describe_conflicts};
+use brigade_protocol::allergens::{Allergy, Conflict, describe_conflicts};
 use brigade_protocol::dish::Allergens;
 use brigade_protocol::exchange::Held;
 
 use super::amendment::{OrderEdit, subtract_items};
 use super::changes::Part;
+use super::new_order::NewOrder;
 use super::refusals::PlaceError;
 use crate::kitchens::directory::Listing;
 use crate::store::{self, AuditEntry, Connection, Error, OrderRow};
 
 /// Maximum number of decisions in an order, so that no kitchen can make its row grow for ever.
 const DECISIONS_MAX: usize = 200;
+/// Maximum number of conflicts that one request accepts, because a refusal names no more. The kitchen asks its staff about any others.
+pub(super) const NAMED_MAX: usize = 50;
 
 /// A kitchen's copy of an order's allergy.
 pub(crate) struct KitchenCopy<'a> {
@@ -30,7 +35,8 @@ impl OrderRow {
 
     /// Includes the allergens that the kitchen has yet to confirm.
     pub(crate) fn to_allergy(&self) -> Allergy {
-        let mut allergy = Allergy::new(self.body.avoid_allergens.clone());
+        let mut allergy = self.amendment.allergy.clone();
+        allergy.avoid.clone_from(&self.body.avoid_allergens);
         allergy.accepted.clone_from(&self.amendment.accepted);
         allergy
     }
@@ -52,13 +58,32 @@ impl OrderRow {
         let mut all = self.to_allergy();
         self.amendment.undelivered.extend(&added.avoid - &all.avoid);
         self.amendment.has_late_edit |= all.merge(added);
-        all.accepted.truncate(DECISIONS_MAX);
-        self.body.avoid_allergens = all.avoid;
-        self.amendment.accepted = all.accepted;
+        self.keep_allergy(all);
+    }
+
+    pub(super) fn keep_allergy(&mut self, mut allergy: Allergy) {
+        allergy.accepted.truncate(DECISIONS_MAX);
+        allergy.received = allergy.received.into_iter().take(DECISIONS_MAX).collect();
+        self.body.avoid_allergens = std::mem::take(&mut allergy.avoid);
+        self.amendment.accepted = std::mem::take(&mut allergy.accepted);
+        self.amendment.allergy = allergy;
+    }
+
+    /// Returns false if a repeated request asks more of a dish than the order does.
+    pub(super) fn includes_allergy_of(&self, retry: &NewOrder) -> bool {
+        let asked = retry.to_allergy();
+        self.avoids_all(&asked.avoid)
+            && (self.amendment.placed.is_some() || self.to_allergy().includes(&asked, &retry.items))
     }
 }
 
-/// Returns the allergens that an edit names, with the decision that it makes. Only added items can be refused for a conflict.
+/// Returns true if a request accepts a conflict. A list of shown conflicts limits the flag that accepts all.
+pub(super) fn is_consented(accepts_all: bool, shown: &BTreeSet<Conflict>, conflict: &Conflict) -> bool {
+    if shown.is_empty() { accepts_all } else { shown.iter().any(|known| known.covers(conflict)) }
+}
+
+/// Returns the allergy that an edit states, with the decision that it makes. Only added items can be refused for a conflict, but the
+/// refusal names every conflict that consent would cover.
 pub(super) fn judge_edit(
     row: &OrderRow,
     edit: &OrderEdit,
@@ -66,18 +91,24 @@ pub(super) fn judge_edit(
     entry: &AuditEntry,
     wall: u64,
 ) -> Result<Allergy, PlaceError> {
-    let mut named = Allergy::new(edit.avoid_allergens.clone());
-    let Some(kitchen) = kitchen else { return Ok(named) };
-    let mut known = row.to_allergy();
-    known.merge(&named);
     let (present, _) = row.find_target();
     let items = edit.items.as_ref().unwrap_or(&present);
-    if edit.accept_allergen_conflicts {
-        named.accept(kitchen.list_open_conflicts(items, &known), &entry.actor, &entry.reason, wall);
-        return Ok(named);
+    let mut known = row.to_allergy();
+    known.restate(&edit.avoid_allergens, items, &edit.avoid_by_item);
+    let mut named = Allergy::new(edit.avoid_by_item.iter().flatten().chain(&edit.avoid_allergens).cloned().collect());
+    named.exemptions.clone_from(&known.exemptions);
+    named.unread.clone_from(&edit.unread);
+    named.staff_notes.extend(edit.staff_note.clone());
+    let Some(kitchen) = kitchen else { return Ok(named) };
+    known.align(items);
+    let conflicts = kitchen.list_open_conflicts(items, &known);
+    let is_covered = |own: &&Conflict| is_consented(edit.accept_allergen_conflicts, &edit.accepted_conflicts, own);
+    let added = subtract_items(items, &present);
+    if conflicts.iter().any(|own| !is_covered(&own) && added.iter().any(|item| own.is_about(item))) {
+        return Err(PlaceError::AllergenConflict(describe_conflicts(&conflicts)));
     }
-    let conflicts = kitchen.list_open_conflicts(&subtract_items(items, &present), &known);
-    if conflicts.is_empty() { Ok(named) } else { Err(PlaceError::AllergenConflict(describe_conflicts(&conflicts))) }
+    named.accept(conflicts.iter().filter(is_covered).take(NAMED_MAX).cloned(), &entry.actor, &entry.reason, wall);
+    Ok(named)
 }
 
 /// The audit log is never erased, so the record names no allergen.
@@ -119,10 +150,14 @@ impl KitchenCopy<'_> {
             row.amendment.undelivered = doubted - &self.allergy.avoid;
         } else if row.standing.awaits_hand_out() {
             // The order has left this kitchen. Its decisions were about its own food.
-            row.add_allergy(&Allergy::new(self.allergy.avoid.clone()));
+            let mut facts = self.allergy.clone();
+            facts.accepted.clear();
+            row.add_allergy(&facts);
         }
         let sent = if self.is_recalled { &Allergens::new() } else { &before.amendment.undelivered };
-        if !row.amendment.undelivered.is_subset(sent) && row.standing.awaits_hand_out() {
+        let has_left = !row.standing.is_assigned_to(self.kitchen, self.held.assignment);
+        let has_news = has_left && row.amendment.allergy != before.amendment.allergy;
+        if (has_news || !row.amendment.undelivered.is_subset(sent)) && row.standing.awaits_hand_out() {
             row.request_again(Part::Allergy, wall);
         }
         (row.body != before.body || row.amendment != before.amendment).then_some(row)

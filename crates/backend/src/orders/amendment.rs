@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use brigade_protocol::allergens::Allergy;
+use brigade_protocol::allergens::{Allergy, Conflict};
 use brigade_protocol::dish::{Allergens, Price};
 use brigade_protocol::exchange::ItemChange;
 use brigade_protocol::{Id, Item};
@@ -39,6 +39,14 @@ pub struct OrderEdit {
     pub avoid_allergens: Allergens,
     /// Accept all conflicts that the order has after this edit.
     pub accept_allergen_conflicts: bool,
+    /// For each of `items`, the allergens that its guest avoids.
+    pub avoid_by_item: Vec<Allergens>,
+    /// Accept only these conflicts.
+    pub accepted_conflicts: BTreeSet<Conflict>,
+    /// A note to add to those by staff.
+    pub staff_note: Option<String>,
+    /// A guest's words about an allergy that staff must read, although their note is not part of this edit.
+    pub unread: BTreeSet<String>,
 }
 
 /// Why an edit was refused. Nothing has changed.
@@ -86,13 +94,20 @@ impl OrderRow {
 }
 
 impl OrderEdit {
+    pub(crate) fn names_allergy(&self) -> bool {
+        !self.avoid_allergens.is_empty()
+            || !self.avoid_by_item.is_empty()
+            || self.staff_note.is_some()
+            || !self.unread.is_empty()
+    }
+
     fn list_parts(&self) -> BTreeSet<Part> {
         let is_named = |part: &Part| match part {
             Part::Items => self.items.is_some(),
             Part::Note => self.note.is_some(),
             Part::Ticket => self.ticket.is_some(),
             Part::Time => self.ready_wall.is_some(),
-            Part::Allergy => !self.avoid_allergens.is_empty(),
+            Part::Allergy => self.names_allergy(),
         };
         Part::ALL.into_iter().chain([Part::Allergy]).filter(is_named).collect()
     }
@@ -151,7 +166,7 @@ impl Orders {
         edit: &OrderEdit,
         entry: &AuditEntry,
     ) -> Result<LateEdit, ChangeError> {
-        if row.has_allergy() || !edit.avoid_allergens.is_empty() {
+        if row.has_allergy() || edit.names_allergy() {
             self.routing.load_details().await;
         }
         let now = self.core.now();
@@ -159,6 +174,15 @@ impl Orders {
         let kitchen = row.standing.kitchen.as_ref().filter(|_| row.standing.awaits_hand_out());
         let kitchen = kitchen.and_then(|id| directory.find(id, self.core.options(), now));
         let is_supported = kitchen.is_none_or(|kitchen| kitchen.find_rules().knows_allergies());
+        match &edit.staff_note {
+            Some(_) if kitchen.is_some_and(|kitchen| !kitchen.find_rules().reads_notes()) => {
+                return Err(row.refuse(TOO_OLD));
+            }
+            Some(note) if !row.amendment.allergy.has_room_for(note) => {
+                return Err(row.refuse("it has too many notes by staff: tell its kitchen"));
+            }
+            Some(_) | None => {}
+        }
         Ok(LateEdit { allergy: super::allergy::judge_edit(row, edit, kitchen, entry, now.wall)?, is_supported })
     }
 
@@ -226,7 +250,7 @@ pub(super) fn subtract_items(all: &[Item], known: &[Item]) -> Vec<Item> {
 fn find_obstacle(row: &OrderRow, edit: &OrderEdit, late: &LateEdit, is_forced: bool) -> Result<bool, &'static str> {
     let mut changed = edit.list_changed_parts(row);
     let adds_allergen = !row.avoids_all(&late.allergy.avoid);
-    if changed.is_empty() && !adds_allergen && late.allergy.accepted.is_empty() && !is_forced {
+    if changed.is_empty() && !adds_allergen && !row.to_allergy().merge(&late.allergy) && !is_forced {
         return Ok(false);
     }
     changed.retain(|part| !(late.is_supported && *part == Part::Note));
@@ -234,6 +258,8 @@ fn find_obstacle(row: &OrderRow, edit: &OrderEdit, late: &LateEdit, is_forced: b
     let is_started = row.standing.state == State::InProgress;
     if adds_allergen && !late.is_supported {
         Err(NO_ALLERGIES)
+    } else if (adds_allergen || !edit.unread.is_empty()) && row.standing.state == State::Collected {
+        Err("the allergy was NOT recorded, and the guest has the food: warn them now")
     } else if !is_late_edit && (!row.standing.state.is_open() || row.standing.cancel_requested) {
         Err("it can no longer be changed, so place a new order")
     } else if is_started && changed.contains(&Part::Note) {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use brigade_protocol::Item;
-use brigade_protocol::allergens::Acceptance;
+use brigade_protocol::allergens::{Acceptance, Allergy};
 use brigade_protocol::dish::{Allergens, Price};
 use brigade_types::ticket::OrderDetails;
 
@@ -45,6 +45,15 @@ pub struct Amendment {
     /// Decisions to serve dishes that conflict with the guest's allergy.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub accepted: Vec<Acceptance>,
+    /// The parts of the allergy other than its allergens and `accepted`.
+    #[serde(skip_serializing_if = "Allergy::is_empty")]
+    pub allergy: Allergy,
+    /// The platform's last message, once it has sent one that differs from its first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_message: Option<super::reimporting::Message>,
+    /// The message that counts as the last one again if the kitchen refuses the pending request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub earlier_message: Option<super::reimporting::Message>,
     /// The allergens that were added to the order, and that its kitchen has not reported yet.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub undelivered: Allergens,

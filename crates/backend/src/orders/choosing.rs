@@ -6,6 +6,7 @@ use brigade_protocol::allergens::{Conflict, describe_conflicts};
 use brigade_protocol::{Id, Item, Millis};
 
 use super::Routing;
+use super::allergy::is_consented;
 use super::capacity::Claim;
 use super::explain::{Exclusion, Other};
 use super::new_order::{NewOrder, Place};
@@ -28,7 +29,7 @@ pub(super) struct Pick {
 impl Routing {
     /// Chooses a kitchen. Unless this is a quote, the order counts towards the kitchen's load at once, so that concurrent orders spread out.
     pub(super) async fn find_kitchen(&self, demand: Demand<'_>) -> Result<Pick, PlaceError> {
-        if !demand.body.avoid_allergens.is_empty() {
+        if !demand.to_allergy().avoid.is_empty() {
             self.load_details().await;
         }
         let mut full: Vec<(Id, Exclusion)> = Vec::new();
@@ -140,18 +141,30 @@ fn exclude_conflicting<'a>(
     setting: &Setting<'_>,
 ) -> Vec<(&'a Id, Exclusion)> {
     let allergy = demand.to_allergy();
-    if allergy.is_empty() {
+    if allergy.avoid.is_empty() {
         return Vec::new();
     }
     let list_conflicts = |kitchen: &Listing<'_>| kitchen.list_open_conflicts(&demand.body.items, &allergy);
     let (others, conflicting): (Vec<_>, Vec<_>) =
         able.iter().cloned().partition(|(kitchen, _)| list_conflicts(kitchen).is_empty());
-    let may_conflict = demand.is_accepted || demand.body.accept_allergen_conflicts;
-    if may_conflict && !matches!(choose_among(demand, &others, setting), Some(Ok(_))) {
+    let NewOrder { accept_allergen_conflicts, accepted_conflicts, .. } = demand.body;
+    let is_covered = |kitchen: &Listing<'_>| {
+        demand.is_accepted
+            || list_conflicts(kitchen)
+                .iter()
+                .all(|own| is_consented(*accept_allergen_conflicts, accepted_conflicts, own))
+    };
+    if conflicting.iter().any(|(kitchen, _)| is_covered(kitchen))
+        && !matches!(choose_among(demand, &others, setting), Some(Ok(_)))
+    {
+        able.retain(|(kitchen, _)| is_covered(kitchen));
         return Vec::new();
     }
     *able = others;
-    let explain = |kitchen: &Listing<'_>| Exclusion::AllergenConflict(describe_conflicts(&list_conflicts(kitchen)));
+    // A refusal names the conflicts of all kitchens, because the caller's consent could lead to any of them.
+    let all = conflicting.iter().filter(|_| able.is_empty()).flat_map(|(kitchen, _)| list_conflicts(kitchen)).collect();
+    let explain =
+        |kitchen: &Listing<'_>| Exclusion::AllergenConflict(describe_conflicts(&(&list_conflicts(kitchen) | &all)));
     conflicting.iter().take(OTHERS_MAX).map(|(kitchen, _)| (kitchen.id(), explain(kitchen))).collect()
 }
 

@@ -41,6 +41,7 @@ async fn amend_waiting_in(connection: &mut Connection, id: Id, wall: u64) -> Res
     let what = if previous.is_empty() || previous.iter().any(|list| are_same_items(list, &row.body.items)) {
         let before = std::mem::replace(&mut row.body.items, change.items);
         row.amendment.placed.get_or_insert(before);
+        row.amendment.allergy.align(&row.body.items);
         let is_edited = change.details.is_some_and(|details| apply_details(&mut row, &details, wall));
         if is_edited { "edited while waiting" } else { "items changed while waiting" }
     } else {
@@ -132,6 +133,9 @@ fn record_answer(row: &mut OrderRow, report: &ItemReport, refusal: Option<String
         .then_some(TOO_OLD)
         .or(is_superseded.then_some(SUPERSEDED))
         .or(lacks_allergen.then_some(NO_ALLERGIES));
+    if let Some(earlier) = row.amendment.earlier_message.take().filter(|_| refusal.is_some()) {
+        row.amendment.last_message = Some(earlier);
+    }
     // A refusal outlasts the requests that the backend makes by itself.
     row.amendment.refusal = refusal.or(cause.map(str::to_owned)).or(row.amendment.refusal.take());
     row.settle_request(report.answered);

@@ -68,7 +68,7 @@ fn find_difference(row: &OrderRow, retry: &NewOrder, age_ms: u64) -> Option<&'st
     field
         .or((row.body.place != retry.place).then_some("place"))
         .or((row.body.kitchen != retry.kitchen).then_some("kitchen"))
-        .or((!row.avoids_all(&retry.avoid_allergens)).then_some("avoid_allergens"))
+        .or((!row.includes_allergy_of(retry)).then_some("avoid_allergens"))
 }
 
 fn extract_content<'a>(body: &'a NewOrder, ticket: &'a Ticket) -> Content<'a> {

@@ -7,6 +7,7 @@ use super::Orders;
 use super::amendment::{ChangeError, OrderEdit};
 use super::new_order::{NewOrder, PROMISE_MS, PROMISE_MS_MAX};
 use super::refusals::PlaceError;
+use super::reimporting::{Message, keep_message};
 use crate::import::{Mapping, Origin, Platform};
 use crate::input::make_printable;
 use crate::store::{self, AuditEntry, Error, OrderRow};
@@ -19,6 +20,8 @@ const OVERDUE_MS_MAX: u64 = 2 * 3_600_000;
 /// Minimum `promise_ms` for a pre-order that is started immediately. With a tighter deadline, the order could be refused because no kitchen
 /// can meet it.
 const PROMISE_MS_MIN: u64 = 10 * 60_000;
+
+const DISPUTED: &str = "the platform has changed a dish that staff had changed: compare them, then retry the import to take the platform's dishes";
 
 /// The sender of an order.
 pub(crate) struct Source<'a> {
@@ -158,28 +161,30 @@ impl Orders {
         if !self.note_revision(&order, source).await? {
             return Ok(row);
         }
-        let (wall, before) = (self.core.now().wall, row.find_target().1.ready_wall);
-        // An order that was due soon may have been stored as an order for now. A new time that has already passed also means now.
-        let is_now = |ready_wall: &u64| {
-            before.map_or(*ready_wall <= wall + SOON_MS, |b| b != *ready_wall && *ready_wall <= wall)
+        let message = Message::of(&body);
+        let edited = match message.plan_edit(&row, self.core.now().wall, source.is_retry) {
+            Some(edit) => {
+                let NewOrder { accept_allergen_conflicts, accepted_conflicts, .. } = body;
+                self.edit_order(
+                    &row,
+                    OrderEdit { accept_allergen_conflicts, accepted_conflicts, ..edit },
+                    entry.clone(),
+                )
+                .await
+            }
+            None => Err(ChangeError::State { order: order.clone(), state, hint: DISPUTED }),
         };
-        let (ticket, ready_wall) =
-            (Some(body.ticket()), Some(body.ready_wall().filter(|ready_wall| !is_now(ready_wall))));
-        let allergy = OrderEdit { avoid_allergens: body.avoid_allergens, ..OrderEdit::default() };
-        let edit = OrderEdit {
-            items: Some(body.items),
-            note: Some(body.note).filter(|note| row.amendment.client_note.as_ref() != Some(note)),
-            ticket,
-            ready_wall,
-            accept_allergen_conflicts: body.accept_allergen_conflicts,
-            ..allergy.clone()
-        };
-        let edited = self.edit_order(&row, edit, entry.clone()).await;
         // The allergy must not wait until a person has settled the rest of the edit.
-        if edited.is_err() && !row.avoids_all(&allergy.avoid_allergens) {
+        let allergy = message.plan_allergy(&row);
+        if edited.is_err() && allergy.names_allergy() {
             self.edit_order(&row, allergy, entry).await?;
         }
-        Ok(edited?)
+        let edited = edited?;
+        if message != Message::find_last(&row) {
+            let is_requested = edited.has_pending_change();
+            self.core.store().write(move |c| Box::pin(keep_message(c, order, message, is_requested))).await?;
+        }
+        Ok(edited)
     }
 
     /// Returns false if a later revision of the order has already been imported.

@@ -9,6 +9,7 @@ use brigade_api::backend::menu::OfferView;
 use brigade_api::hours::HoursView;
 use brigade_protocol::Id;
 use brigade_protocol::allergens::{AllergenDetails, Statement};
+use brigade_protocol::dish::Allergens;
 use brigade_protocol::ids::OptionId;
 use brigade_protocol::offer::Offer;
 
@@ -49,6 +50,14 @@ pub(crate) struct DetailedOffer {
     /// The same for each option.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     option_allergen_details: BTreeMap<OptionId, AllergenDetails>,
+    /// Allergens about which nobody has said anything. The dish may contain them.
+    #[serde(default, skip_serializing_if = "Allergens::is_empty")]
+    #[schema(value_type = Vec<String>)]
+    allergens_unknown: Allergens,
+    /// The same for each option that a guest can add.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schema(value_type = BTreeMap<OptionId, Vec<String>>)]
+    option_allergens_unknown: BTreeMap<OptionId, Allergens>,
 }
 
 /// The allergens of one recipe in several kitchens.
@@ -68,11 +77,19 @@ impl Statements {
 
     fn describe_offer(self, mut view: OfferView) -> DetailedOffer {
         view.offer.allergens = self.dish.allergens;
+        let mut option_allergens_unknown = BTreeMap::new();
+        for (id, own) in &self.options {
+            view.offer.options.get_mut(id).into_iter().for_each(|option| option.allergens.clone_from(&own.allergens));
+            let unknown = if own.is_unconfirmed { &own.list_free() | &own.unknown } else { own.unknown.clone() };
+            option_allergens_unknown.extend((!unknown.is_empty()).then(|| (id.clone(), unknown)));
+        }
         let details = self.options.into_iter().map(|(id, statement)| (id, statement.details));
         DetailedOffer {
             view,
             allergens_unconfirmed: self.dish.is_unconfirmed,
             allergen_details: self.dish.details,
+            allergens_unknown: self.dish.unknown,
+            option_allergens_unknown,
             option_allergen_details: details.filter(|(_, details)| !details.is_empty()).collect(),
         }
     }

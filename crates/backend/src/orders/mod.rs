@@ -22,6 +22,7 @@ pub mod placing;
 mod reassigning;
 pub(crate) mod receipt;
 pub(crate) mod refusals;
+mod reimporting;
 pub(crate) mod returns;
 pub mod routing;
 mod sales;

@@ -1,9 +1,12 @@
 //! An order as requested by a client, in the format used by the API and the database.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use brigade_protocol::allergens::read_avoided;
+use brigade_api::allergy::check_fields;
+use brigade_protocol::allergens::{Allergy, Conflict, read_avoided, read_avoided_by_item};
 use brigade_protocol::dish::Allergens;
 use brigade_protocol::{Id, Item, Millis, item};
 use brigade_types::text::read_line;
@@ -69,6 +72,14 @@ pub struct NewOrder {
     /// Place the order even if a dish conflicts with `avoid_allergens`. The decision is recorded.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub accept_allergen_conflicts: bool,
+    /// For each dish in `items`, the allergens that only its guest avoids. Count a dish with a quantity that many times.
+    #[serde(default, deserialize_with = "read_avoided_by_item", skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<Vec<String>>)]
+    pub avoid_by_item: Vec<Allergens>,
+    /// Accept only these conflicts, as a refusal has listed them in `conflicts`. The decision is recorded.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    #[schema(value_type = Vec<Conflict>)]
+    pub accepted_conflicts: BTreeSet<Conflict>,
 }
 
 fn half_an_hour() -> Millis {
@@ -85,6 +96,8 @@ impl NewOrder {
             return Some(format!("promise_ms is {}: use 1000 to {PROMISE_MS_MAX}", self.promise_ms));
         }
         let texts = item::check_order(&self.items, &self.note).and_then(|()| self.ticket().check());
+        let texts =
+            texts.and_then(|()| check_fields(Some(&self.items), &self.avoid_by_item, &self.accepted_conflicts, None));
         Self::find_item_fault(&self.items).or(texts.err()).or_else(|| self.place.and_then(|place| place.fault()))
     }
 
@@ -93,6 +106,23 @@ impl NewOrder {
             return Some(format!("items has {} recipes, but must have 1 to {ITEMS_MAX}", items.len()));
         }
         item::check_order(items, "").err()
+    }
+
+    pub(crate) fn to_allergy(&self) -> Allergy {
+        let mut allergy = Allergy::default();
+        allergy.restate(&self.avoid_allergens, &self.items, &self.avoid_by_item);
+        allergy
+    }
+
+    /// Returns the order as it is stored: with all its allergens in one list, and without its decisions.
+    pub(crate) fn to_stored(&self) -> Self {
+        Self {
+            avoid_allergens: self.to_allergy().avoid,
+            avoid_by_item: Vec::new(),
+            accept_allergen_conflicts: false,
+            accepted_conflicts: BTreeSet::new(),
+            ..self.clone()
+        }
     }
 
     pub(crate) fn ticket(&self) -> Ticket {

@@ -4,6 +4,7 @@ use brigade_protocol::Id;
 use brigade_web::guest::Failure;
 
 use super::Orders;
+use super::allergy::NAMED_MAX;
 use super::capacity::Claim;
 use super::explain::Explanation;
 use super::new_order::NewOrder;
@@ -78,11 +79,11 @@ impl Orders {
         check_ready_time(body.ready_wall(), wall)?;
         let pick = self.routing.find_kitchen(Demand::new(Some(id), body, wall)).await?;
         let (kitchen, claim) = (&pick.choice.kitchen, pick.claim.clone());
-        let body = NewOrder { accept_allergen_conflicts: false, ..body.clone() };
-        let mut row = OrderRow::new(id.clone(), body, client.to_owned(), Standing::new(Some(kitchen.clone())), wall);
-        let mut allergy = row.to_allergy();
-        allergy.accept(pick.conflicts.iter().cloned(), &entry.actor, &entry.reason, wall);
-        row.amendment.accepted = allergy.accepted;
+        let mut row =
+            OrderRow::new(id.clone(), body.to_stored(), client.to_owned(), Standing::new(Some(kitchen.clone())), wall);
+        let mut allergy = body.to_allergy();
+        allergy.accept(pick.conflicts.iter().take(NAMED_MAX).cloned(), &entry.actor, &entry.reason, wall);
+        row.keep_allergy(allergy);
         row.amendment.placed_after_recovery = self.core.state.lock().recovered_wall;
         row.amendment.keep_prices(&[], self.routing.list_prices(Some(kitchen), &row.body.items));
         let why = pick.choice.why.clone();

@@ -1,5 +1,6 @@
 //! The reasons for refusing an order or a cancellation, and the checks that need no particular kitchen.
 
+use brigade_protocol::allergens::Conflict;
 use brigade_protocol::{Id, Item, Millis};
 use brigade_types::booking::check_time;
 
@@ -71,7 +72,7 @@ pub enum PlaceError {
     /// A database operation failed.
     #[error(transparent)]
     Store(#[from] Error),
-    /// Dishes conflict with the guest's allergy in every kitchen that could make them. Contains the conflicts in one of these.
+    /// Dishes conflict with the guest's allergy in every kitchen that could make them. Contains the conflicts.
     #[error("{CONFLICT}{0}{ADVICE}")]
     AllergenConflict(String),
     /// Every kitchen that could make the order would drop its allergy.
@@ -96,6 +97,11 @@ pub enum CancelError {
 /// Returns the conflicts in the stored text of a `PlaceError::AllergenConflict`.
 pub(crate) fn extract_conflicts(reason: &str) -> Option<&str> {
     Some(reason.strip_prefix(CONFLICT)?.trim_end_matches(ADVICE))
+}
+
+/// Reads the conflicts that `describe_conflicts` has named. A refused import keeps only that text.
+pub(crate) fn parse_conflicts(text: &str) -> Vec<Conflict> {
+    text.split("; ").filter_map(|named| named.parse().ok()).collect()
 }
 
 pub(super) fn check_ready_time(ready_wall: Option<u64>, wall: u64) -> Result<(), PlaceError> {

@@ -1,7 +1,7 @@
 //! The one test of whether a kitchen can serve an order. New orders, orders for later, quotes, imports, edits and orders that need another
 //! kitchen all pass it. The functions are pure. `capacity` then checks the stock and the bookings against the database.
 
-use brigade_protocol::allergens::{Acceptance, Allergy};
+use brigade_protocol::allergens::Allergy;
 use brigade_protocol::{Id, Millis};
 use brigade_types::booking::needs_working_kitchen;
 
@@ -31,8 +31,8 @@ pub(super) struct Demand<'a> {
     pub avoided: Option<&'a Id>,
     /// True if the order should stay where it is, rather than go to a kitchen that can't be reached.
     pub needs_contact: bool,
-    /// Decisions about conflicts with the guest's allergy.
-    pub decisions: &'a [Acceptance],
+    /// None until the order has been placed.
+    pub row: Option<&'a OrderRow>,
 }
 
 /// The facts, other than the kitchen and the order, that the test depends on.
@@ -55,7 +55,7 @@ impl<'a> Demand<'a> {
             returns,
             avoided: None,
             needs_contact: false,
-            decisions: &[],
+            row: None,
         }
     }
 
@@ -63,15 +63,13 @@ impl<'a> Demand<'a> {
         Self {
             is_accepted: true,
             returns: &row.returns,
-            decisions: &row.amendment.accepted,
+            row: Some(row),
             ..Self::new(Some(&row.id), &row.body, row.placed_wall)
         }
     }
 
     pub fn to_allergy(self) -> Allergy {
-        let mut allergy = Allergy::new(self.body.avoid_allergens.clone());
-        allergy.accepted = self.decisions.to_vec();
-        allergy
+        self.row.map_or_else(|| self.body.to_allergy(), OrderRow::to_allergy)
     }
 
     pub fn due_wall(&self) -> u64 {
@@ -104,7 +102,7 @@ pub(super) fn check_kitchen<'a>(
     }
     check_hours(demand, kitchen, setting.wall)?;
     super::offers::check_offers(&demand.to_wanted(setting), kitchen)?;
-    if !demand.body.avoid_allergens.is_empty() && !kitchen.find_rules().knows_allergies() {
+    if !kitchen.find_rules().knows_allergies() && !demand.to_allergy().avoid.is_empty() {
         return Err(Exclusion::NoAllergies);
     }
     if demand.returns.excludes(kitchen.id()) {

@@ -216,7 +216,7 @@ pub(crate) async fn claim_order(
         .execute(&mut *connection)
         .await?;
     // The allergy stays as the kitchen has it, so a request with a further allergen does not pass as a retry.
-    row.body = Body { avoid_allergens: row.body.avoid_allergens, accept_allergen_conflicts: false, ..body };
+    row.body = Body { avoid_allergens: row.body.avoid_allergens, ..body.to_stored() };
     amend_order(connection, &mut row, format!("sent again by {client}"), wall).await
 }
 

@@ -1,6 +1,7 @@
 //! Tests the allergies of imported orders, and head office's answers to a refused import.
 
 use brigade_backend::import::{Intent, Platform, import_order};
+use brigade_protocol::allergens::words::read_note;
 use reqwest::Method;
 use serde_json::{Value, from_value, json};
 
@@ -38,7 +39,7 @@ async fn send_refused(api: &Instance, order: &(Platform, Value)) -> String {
 
 #[test]
 fn answer_about_allergies_gives_allergens_and_stays_in_note() {
-    let mapping = from_value(json!({ "groups": { "I can't eat": "allergy", "Allergen leaflet": "note" } })).unwrap();
+    let mapping = from_value(json!({ "groups": { "I can't eat": "allergy" } })).unwrap();
     for (question, answer, expected) in [
         ("Allergies", "TREE_NUTS, dairy; sesame seeds", &["milk", "nuts", "sesame"][..]),
         ("Any allergies?", "kiwi and eggs", &["eggs"]),
@@ -46,16 +47,20 @@ fn answer_about_allergies_gives_allergens_and_stays_in_note() {
         ("Allergies", "ground nuts", &["nuts", "peanuts"]),
         ("I can't eat", "arachides", &[]),
         ("Nut allergy", "Yes", &["nuts"]),
+        ("Nut allergy", "Yes, also sesame", &["nuts", "sesame"]),
+        ("Allergies we should know about", "Coeliac and egg", &["eggs", "gluten"]),
         ("Nut allergy", "No", &[]),
         ("I can't eat", "Wheat", &["gluten"]),
-        ("Allergen leaflet", "Milk", &[]),
     ] {
         for (platform, payload) in build_orders(question, answer) {
             let Intent::Place(order) = import_order(platform, &payload, &mapping).unwrap().intent else {
                 panic!("{payload}")
             };
             assert_eq!(json!(order.avoid_allergens), json!(expected), "{platform:?} {answer}");
-            assert_eq!(order.items[0].note, format!("{question}: {answer}"));
+            let note = &order.items[0].note;
+            let is_unread = ["kiwi and eggs", "arachides"].contains(&answer);
+            assert!(note.ends_with(&format!(": {answer}")), "{note}");
+            assert_eq!(read_note(note).unread.is_some(), is_unread, "{note}");
             assert!(order.items[0].options.is_empty());
         }
     }
@@ -86,10 +91,32 @@ both! {
         line.turn(0).await;
         let again = send(api, &order).await;
         assert_eq!(json!([again["note"], again["requested_items"]]), json!(["No kiwi", null]));
-        order.1["items"][0]["remark"] = json!("ALLERGENS: PEANUTS");
+        order.1["items"][0]["remark"] = json!("ALLERGENS: PEANUTS, KIWI");
         send_refused(api, &order).await;
         line.answer_changes(None).await;
         assert_eq!(json!(line.kitchen.allergies[&placed].avoid), json!(["peanuts"]));
+        assert_eq!(json!(line.kitchen.allergies[&placed].unread), json!(["ALLERGENS: PEANUTS, KIWI"]));
+    }
+
+    async fn repeated_import_keeps_swapped_dish_and_retries_refused_edit(site: Site) {
+        let api = &site.first;
+        let mut line = open(api, "k1", &["milk"]).await;
+        let [mut order, ..] = build_orders("Allergies", "No");
+        let placed = id(send(api, &order).await["id"].as_str().unwrap());
+        line.turn(0).await;
+        line.kitchen.orders.get_mut(&placed).unwrap().items = vec!["margherita".parse().unwrap()];
+        line.kitchen.report_items(&placed, None);
+        line.turn(0).await;
+        let again = send(api, &order).await;
+        assert_eq!(json!([again["items"], again["requested_items"]]), json!([["margherita"], null]));
+        order.1["note"] = json!("second floor");
+        for refusal in [Some("not now"), None] {
+            assert_eq!(send(api, &order).await["requested_items"], json!(["margherita"]));
+            line.answer_changes(refusal).await;
+        }
+        assert_eq!(send(api, &order).await["note"], "second floor");
+        order.1["items"][0]["remark"] = json!("crispy");
+        assert_eq!(api.post(&format!("{}/retry", send_refused(api, &order).await), &json!({})).await.0, 202);
     }
 
     async fn answer_about_group_applies_at_once_on_every_instance_and_can_be_corrected(site: Site) {

@@ -1,6 +1,7 @@
 //! Tests the platforms' orders and the areas in tests/golden/inputs, and other forms of them.
 
 use brigade_backend::import::{Intent, Platform, import_order};
+use brigade_protocol::allergens::words::read_note;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
@@ -103,6 +104,10 @@ fn group_with_unknown_word_never_adds_topping() {
         ] {
             match import_order(platform, &payload, &mapping).map(|import| import.intent) {
                 Err(error) => assert!(error.to_string().contains(&name), "{platform:?}: {error}"),
+                // The kitchen's staff are asked about such an answer.
+                Ok(Intent::Place(order)) if read_note(&order.items[0].note).unread.is_some() => {
+                    assert_eq!(order.items[0].options, [])
+                }
                 Ok(Intent::Place(order)) => panic!("{platform:?} has read {groups:?} as {:?}", order.items),
                 Ok(other) => panic!("{platform:?}: {other:?}"),
             }
