@@ -133,7 +133,7 @@ def list_first_steps(network, box, page):
 
     def add_menu():
         (box.home / "menu.csv").write_text('Name,Allergens\nMargherita,"gluten, milk"\n')
-        box.run("brigade ctl menu import menu.csv --yes")
+        box.run("brigade ctl menu import menu.csv --law eu --yes")
 
     def add_nodes():
         for name in ("box2", "box3"):

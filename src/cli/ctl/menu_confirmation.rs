@@ -5,9 +5,10 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use brigade_api::menu::MenuDocumentView;
-use brigade_menu::{describe_menu, expand_menu};
+use brigade_menu::{describe_menu, expand_menu, format_allergens};
 
 use super::confirm::Confirm;
+use super::spreadsheet_reading::show_list;
 use super::table::table;
 use super::{Failure, Out, Session, parse, text};
 use crate::kitchen::Recipe;
@@ -69,8 +70,9 @@ pub async fn confirm(session: &Session, asked: Confirmation, out: Out<'_>) -> Re
 
 /// A dish's confirmation covers its toppings, so each of them has a row too.
 fn list_rows(recipe: &Recipe) -> Vec<[String; 3]> {
-    let row = |name: String, own: Statement| {
-        [text(&recipe.id), text(name), text(Statement::new(own.allergens, own.details, false).to_string())]
+    let row = |name: String, mut own: Statement| {
+        own.is_unconfirmed = false;
+        [text(&recipe.id), text(name), show_list(&format_allergens(&own))]
     };
     let toppings = recipe
         .options

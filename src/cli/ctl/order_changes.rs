@@ -34,6 +34,9 @@ pub enum Change {
         /// New note for the whole order; an empty text removes it.
         #[arg(long, group = "edit")]
         note: Option<String>,
+        /// Add a note by staff, which no guest sees.
+        #[arg(long, group = "edit")]
+        staff_note: Option<String>,
         #[command(flatten)]
         allergy: AllergyOptions,
     },
@@ -79,9 +82,10 @@ pub async fn send(session: &Session, mut change: Change) -> Result<Value, Failur
         Change::Replace(Items { id, pizzas, allergy }) => {
             request_items(&id, &allergy, json!({ "items": pizzas.into_items() }))
         }
-        Change::Edit { id, ready_at, now, note, allergy } => {
+        Change::Edit { id, ready_at, now, note, staff_note, allergy } => {
             let time = (now || ready_at.is_some()).then(|| ("ready_at", json!(ready_at)));
-            let body = Value::from_iter(time.into_iter().chain(note.map(|note| ("note", json!(note)))));
+            let notes = [("note", note), ("staff_note", staff_note)].map(|(name, own)| Some((name, json!(own?))));
+            let body = Value::from_iter(time.into_iter().chain(notes.into_iter().flatten()));
             (Method::PATCH, path(&id), allergy.add_to(body))
         }
         Change::CancelPizza { pizza, confirm } => {

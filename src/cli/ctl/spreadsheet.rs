@@ -15,7 +15,7 @@ use brigade_menu::FILE_BYTES_MAX;
 
 use super::confirm::Confirm;
 use super::orders::escape;
-use super::spreadsheet_reading::{Answers, describe_allergens, describe_columns, has_unconfirmed};
+use super::spreadsheet_reading::{Answers, describe_allergens, describe_columns, has_unconfirmed, show_list};
 use super::table::table;
 use super::{Failure, Out, Session, parse, text};
 use crate::kitchen::text::escape_controls;
@@ -78,10 +78,17 @@ async fn read_preview(session: &Session, import: &mut Import, out: Out<'_>) -> R
     let currency = import.currency.as_deref().map(|code| format!("&currency={}", escape(code))).unwrap_or_default();
     let file = read_file(&import.file)?;
     let may_ask = import.confirm.would_ask() && !import.dry_run && !session.json;
+    let mut may_ask_law = may_ask;
     loop {
         let path = format!("/v1/menu/import-previews?keep={}{currency}{}", import.keep, import.answers.format_query());
         let answer = session.client.upload(&path, file.clone()).await?;
         let whole: ImportPreview = parse(&answer)?;
+        if may_ask_law && whole.reading.needs_law && whole.preview.errors.is_empty() {
+            may_ask_law = false;
+            if import.answers.ask_law(io::stdin().lock(), io::stderr())? {
+                continue;
+            }
+        }
         session.print(out, &answer, describe)?;
         let is_open =
             whole.preview.errors.is_empty() && has_unconfirmed(&whole.reading) && !import.answers.confirm_allergens;
@@ -147,8 +154,8 @@ fn describe(whole: &ImportPreview) -> String {
             text(brigade_menu::describe_prices(dish, &preview.menu)),
             match lists.get(id) {
                 _ if dish.contains_key("allergens_unconfirmed") => text("ask staff"),
-                Some(list) if dish.contains_key("allergen_details") => text(list),
-                _ => text(allergens),
+                Some(list) => show_list(list),
+                None => text(allergens),
             },
         ]
     });

@@ -12,6 +12,8 @@ use super::orders::escape;
 use super::table::table;
 use super::{Failure, text};
 
+const LAWS: [&str; 2] = ["eu", "us"];
+
 #[derive(Clone, Debug, Default, Args)]
 pub struct Answers {
     /// Meaning of a column, such as Hinweise=Allergens or Vegan=ignore. Can be repeated.
@@ -26,6 +28,9 @@ pub struct Answers {
     /// Read a mark under an allergen as "free from".
     #[arg(long)]
     free_from: bool,
+    /// Law that the menu's lists of allergens follow. [default: the menu's]
+    #[arg(long, value_name = "LAW", value_parser = LAWS)]
+    law: Option<String>,
     /// Corrected allergens, such as "Pesto=gluten, nuts". Can be repeated.
     #[arg(long = "allergens", value_name = "DISH=LIST", value_parser = parse_correction)]
     corrections: Vec<(String, String)>,
@@ -44,10 +49,28 @@ impl Answers {
             ("heading_row", self.heading_row.map(|row| row.to_string())),
             ("location", self.location.clone()),
             ("free_from", self.free_from.then(|| true.to_string())),
+            ("law", self.law.clone()),
             ("corrections", encode(&self.corrections)),
             ("confirm_allergens", self.confirm_allergens.then(|| true.to_string())),
         ];
         parameters.into_iter().filter_map(|(name, value)| Some(format!("&{name}={}", escape(&value?)))).collect()
+    }
+
+    /// Asks which law the lists of allergens follow. Returns true if the answer names one.
+    pub(super) fn ask_law(&mut self, mut input: impl BufRead, mut output: impl Write) -> Result<bool, Failure> {
+        writeln!(output, "Which law do your lists of allergens follow?")?;
+        writeln!(output, "  eu     the 14 allergens of the EU and the UK\n  us     the nine allergens of the USA")?;
+        writeln!(output, "  later  cover only the allergens that both laws name")?;
+        loop {
+            match read_answer(&mut input, &mut output)?.to_lowercase().as_str() {
+                "" | "later" => return Ok(false),
+                law if LAWS.contains(&law) => {
+                    self.law = Some(law.to_owned());
+                    return Ok(true);
+                }
+                _ => writeln!(output, "Type one of the answers above.")?,
+            }
+        }
     }
 
     /// Asks whether the allergens are right. Returns true if the answer changes how the file is read.
@@ -59,18 +82,14 @@ impl Answers {
     ) -> Result<bool, Failure> {
         self.list_choices(reading, &mut output)?;
         loop {
-            write!(output, "Your answer [later]: ")?;
-            let mut line = String::new();
-            if input.read_line(&mut line).unwrap_or(0) == 0 {
-                return Err(Failure::Declined);
-            }
-            match line.trim().to_lowercase().as_str() {
+            let line = read_answer(&mut input, &mut output)?;
+            match line.to_lowercase().as_str() {
                 "" | "later" => return Ok(false),
                 "confirm" => self.confirm_allergens = true,
                 "free" if reading.has_marks => self.free_from = true,
                 "contains" if reading.has_marks => self.free_from = false,
                 _ => {
-                    if let Err(why) = self.correct(reading, line.trim()) {
+                    if let Err(why) = self.correct(reading, &line) {
                         writeln!(output, "{}", text(why))?;
                         continue;
                     }
@@ -99,6 +118,15 @@ impl Answers {
     }
 }
 
+fn read_answer(input: &mut impl BufRead, output: &mut impl Write) -> Result<String, Failure> {
+    write!(output, "Your answer [later]: ")?;
+    let mut line = String::new();
+    if input.read_line(&mut line).unwrap_or(0) == 0 {
+        return Err(Failure::Declined);
+    }
+    Ok(line.trim().to_owned())
+}
+
 fn parse_column(text: &str) -> Result<(String, String), &'static str> {
     let (heading, meaning) = text.rsplit_once('=').ok_or("write it like Hinweise=Allergens")?;
     Ok((heading.to_owned(), meaning.trim().to_owned()))
@@ -115,6 +143,11 @@ pub(super) fn has_unconfirmed(reading: &Reading) -> bool {
     reading.entries.iter().any(|entry| entry.is_unconfirmed)
 }
 
+/// Shows a cell of allergens. A dash for an empty one would look like "none".
+pub(super) fn show_list(cell: &str) -> String {
+    text(if cell.is_empty() { "unknown" } else { cell })
+}
+
 /// Returns the unread texts and the table of allergens, if there is anything to check.
 pub(super) fn describe_allergens(reading: &Reading) -> Option<String> {
     let unread = reading.unread.iter().map(|unread| {
@@ -127,7 +160,7 @@ pub(super) fn describe_allergens(reading: &Reading) -> Option<String> {
             text(&entry.name),
             text(&entry.key),
             text(if entry.is_unconfirmed { "no" } else { "yes" }),
-            text(&entry.allergens),
+            show_list(&entry.allergens),
         ]
     });
     (unread.is_some() || has_unconfirmed(reading))
@@ -166,6 +199,15 @@ mod tests {
         ] {
             let mut answers = Answers::default();
             assert_eq!(answers.ask(&reading, typed.as_bytes(), io::sink()).unwrap(), !query.is_empty());
+            assert_eq!(answers.format_query(), query);
+        }
+    }
+
+    #[test]
+    fn law_is_sent_only_if_named() {
+        for (typed, query) in [("\n", ""), ("uk\nlater\n", ""), ("yes\nEU\n", "&law=eu"), ("us\n", "&law=us")] {
+            let mut answers = Answers::default();
+            assert_eq!(answers.ask_law(typed.as_bytes(), io::sink()).unwrap(), !query.is_empty());
             assert_eq!(answers.format_query(), query);
         }
     }

@@ -8,6 +8,7 @@ pub fn add_options(mut recipe: Value) -> Value {
     let amount = if recipe["title"].as_str().is_some_and(|title| title.starts_with("Mar")) { 850 } else { 1_100 };
     recipe["price"] = json!({ "amount": amount, "currency": "EUR" });
     recipe["allergens"] = json!(["gluten", "milk"]);
+    recipe["allergen_law"] = json!("eu");
     recipe["uses"] = json!({ "dough": 250, "mozzarella": 100 });
     recipe["sizes"] = json!({ "large": { "title": "Large", "uses_pct": 150, "surcharge": 300 } });
     recipe["options"] = json!({

@@ -59,7 +59,11 @@ impl Menu {
             bail!("{}", escape_controls(&errors));
         }
         // A simulation serves no guest.
-        let is_relevant = |key: &str| !key.starts_with("warning.unread") && key != "warning.allergens_unconfirmed";
+        let is_relevant = |key: &str| {
+            !["warning.unread", "warning.allergens_un", "warning.allergens_partial", "warning.law"]
+                .iter()
+                .any(|start| key.starts_with(start))
+        };
         review
             .warnings
             .iter()

@@ -1,6 +1,6 @@
 """The fields of an order that are about allergens. Robots and ovens are shared, so any dish may have traces."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import TypedDict
 
 
@@ -16,7 +16,11 @@ class Conflict(OptionalConflictFields):
     cause: str
 
 
-class Acceptance(TypedDict):
+class OptionalAcceptanceFields(TypedDict, total=False):
+    words: list[str]
+
+
+class Acceptance(OptionalAcceptanceFields):
     """A decision to serve dishes despite their conflicts."""
 
     conflicts: list[Conflict]
@@ -25,8 +29,14 @@ class Acceptance(TypedDict):
     at: str
 
 
-class Allergy(TypedDict):
-    """A guest's allergy. The order can't be handed out while `conflicts` has an entry."""
+class OptionalAllergyFields(TypedDict, total=False):
+    avoid_by_item: list[list[str]]
+    unread: list[str]
+    received: list[Conflict]
+
+
+class Allergy(OptionalAllergyFields):
+    """A guest's allergy. The order can't be handed out while `conflicts` or `unread` has an entry."""
 
     avoid: list[str]
     conflicts: list[Conflict]
@@ -49,8 +59,22 @@ class Line(TypedDict, total=False):
     allergens_unconfirmed: bool
 
 
-def build_allergy_fields(avoid: Iterable[str], accept: bool) -> dict[str, object]:
+class ItemAllergens(TypedDict):
+    """The allergens of an item that nobody has stated, and those that its guest avoids."""
+
+    allergens_unknown: list[str]
+    avoid_allergens: list[str]
+
+
+def build_allergy_fields(
+    avoid: Iterable[str], accept: bool, by_item: Sequence[Sequence[str]] = (), shown: Sequence[Conflict] = ()
+) -> dict[str, object]:
     """Returns the fields of a request. Unused ones are omitted, because earlier releases reject them."""
     names = [avoid] if isinstance(avoid, str) else list(avoid)
-    fields = {"avoid_allergens": names, "accept_allergen_conflicts": accept}
+    fields = {
+        "avoid_allergens": names,
+        "avoid_by_item": by_item,
+        "accept_allergen_conflicts": accept,
+        "accepted_conflicts": shown,
+    }
     return {name: value for name, value in fields.items() if value}

@@ -9,7 +9,7 @@ from contextlib import closing
 from typing import Any, TypedDict, cast
 from urllib.parse import quote, urlsplit
 
-from .allergy import Allergy, Line, build_allergy_fields
+from .allergy import Allergy, Conflict, ItemAllergens, Line, build_allergy_fields
 
 PAUSE_SECONDS = 0.2
 ATTEMPT_SECONDS = 10
@@ -24,6 +24,8 @@ class OptionalOrderFields(TypedDict, total=False):
     note: str
     lines: list[Line]
     allergy: Allergy
+    item_allergens: list[ItemAllergens]
+    staff_notes: list[str]
 
 
 class Order(OptionalOrderFields):
@@ -56,27 +58,31 @@ class Kitchen:
 
     def place_order(
         self, id: str, items: Sequence[Item], *, note: str = "", priority: int = 0, promise_ms: int | None = None,
-        avoid_allergens: Iterable[str] = (), accept_allergen_conflicts: bool = False, **fields: str
+        avoid_allergens: Iterable[str] = (), accept_allergen_conflicts: bool = False,
+        avoid_by_item: Sequence[Sequence[str]] = (), accepted_conflicts: Sequence[Conflict] = (), **fields: str
     ) -> Order:
         """Orders one pizza per recipe in `items`. Repeating the call with the same ID never creates a second order.
 
         `fields` can be `ready_at`, `display_number`, `guest_name` and `reference`. A dish that conflicts with `avoid_allergens`
-        raises `allergen-conflict`, unless `accept_allergen_conflicts` is true.
+        raises `allergen-conflict`, unless `accepted_conflicts` has that problem's `conflicts`, or `accept_allergen_conflicts` is true.
+        `avoid_by_item` has one list for each dish, if only its own guest has the allergy.
         """
-        allergy = build_allergy_fields(avoid_allergens, accept_allergen_conflicts)
+        allergy = build_allergy_fields(avoid_allergens, accept_allergen_conflicts, avoid_by_item, accepted_conflicts)
         body = {"items": items, "priority": priority, "promise_ms": promise_ms, **allergy, **fields}
         return self._request_order("PUT", id, body={**body, "note": note} if note else body)
 
     def edit_order(
         self, id: str, *, items: Sequence[Item] | None = None, note: str | None = None,
-        avoid_allergens: Iterable[str] = (), accept_allergen_conflicts: bool = False
+        avoid_allergens: Iterable[str] = (), accept_allergen_conflicts: bool = False,
+        avoid_by_item: Sequence[Sequence[str]] = (), accepted_conflicts: Sequence[Conflict] = (), staff_note: str | None = None
     ) -> Order:
         """Replaces the items or the note, and adds allergens to avoid. A note or an allergy can be added until the hand-out.
 
         A late allergy is never refused for a conflict, so check `allergy["conflicts"]` in the result.
         """
-        changes = {name: value for name, value in [("items", items), ("note", note)] if value is not None}
-        return self._request_order("PATCH", id, body={**changes, **build_allergy_fields(avoid_allergens, accept_allergen_conflicts)})
+        changes = {name: value for name, value in [("items", items), ("note", note), ("staff_note", staff_note)] if value is not None}
+        allergy = build_allergy_fields(avoid_allergens, accept_allergen_conflicts, avoid_by_item, accepted_conflicts)
+        return self._request_order("PATCH", id, body={**changes, **allergy})
 
     def get_order(self, id: str) -> Order:
         return self._request_order("GET", id)

@@ -45,7 +45,7 @@ fn without_user(text: &str) -> String {
     host.map_or_else(|| text.to_owned(), |host| format!("{scheme}://{host}{}", &rest[end..]))
 }
 
-/// Removes guests' names and notes from a list of orders. Notes may contain door codes or health data.
+/// Removes guests' names and notes from a list of orders or incidents. Notes may contain door codes or health data.
 pub fn redact_guests(orders: &str) -> String {
     let mut orders = serde_json::from_str(orders).unwrap_or_default();
     redact_guest_fields(&mut orders);
@@ -54,9 +54,11 @@ pub fn redact_guests(orders: &str) -> String {
 
 fn redact_guest_fields(value: &mut serde_json::Value) {
     value.as_array_mut().into_iter().flatten().for_each(redact_guest_fields);
+    let quotes_guest = value.get("words").is_some();
     for (name, field) in value.as_object_mut().into_iter().flatten() {
         match name.as_str() {
-            "note" | "guest_name" => *field = REDACTED.into(),
+            "note" | "guest_name" | "staff_notes" | "unread" | "words" => *field = REDACTED.into(),
+            "question" if quotes_guest => *field = REDACTED.into(),
             _ => redact_guest_fields(field),
         }
     }
@@ -86,6 +88,10 @@ mod tests {
         assert_eq!(
             redact_guests(r#"{"items":[{"id":"a","note":"code 1234"}]}"#),
             r#"{"items":[{"id":"a","note":"(redacted)"}]}"#
+        );
+        assert!(
+            !redact_guests(r#"[{"question":"kiwi","words":["kiwi"]},{"allergy":{"unread":["kiwi"]}}]"#)
+                .contains("kiwi")
         );
     }
 

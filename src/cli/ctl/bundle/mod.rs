@@ -135,7 +135,11 @@ async fn ask(client: &Client, url: &str) -> Replica {
     for (name, path) in REQUESTS {
         match client.read(url, &path.replace("AFTER", &after.to_string()), TIMEOUT).await {
             Ok(text) => {
-                let text = if name.starts_with("orders-") { blank::redact_guests(&text) } else { text };
+                let text = if name.starts_with("orders-") || name.starts_with("incidents") {
+                    blank::redact_guests(&text)
+                } else {
+                    text
+                };
                 replica.files.push((name.to_owned(), text));
                 if name == CLUSTER {
                     after = replica.cluster().map_or(0, |cluster| cluster.log.applied.saturating_sub(RECENT_ENTRIES));
