@@ -1,13 +1,15 @@
 // The operator's actions. Stopping the kitchen and handing out an order act at once. All others are confirmed in a dialog.
 
+import { access } from "./access.js";
 import { decideConflict } from "./allergy-actions.js";
 import { confirm, describeFailure, illustrate } from "./dialog.js";
 import { listItems } from "./items.js";
 import { ask, askAny } from "./link.js";
-import { describeStatement, labelStatement } from "./statement.js";
-import { left, nameDish, store } from "./store.js";
+import { drawPizzaTicket, toTicket } from "./shift/ticket-data.js";
+import { findOrder, left, nameDish, store } from "./store.js";
 import { capital, t, texts, translate } from "./text.js";
-import { clock, describeChoice, formatTime, listAllergens, nameOrder } from "./words.js";
+import { drawTicket } from "./ticket.js";
+import { clock, formatTime, nameOrder } from "./words.js";
 
 /** Returns a choice for the dialog. Its texts are `action.NAME` and `action.NAME.note`. */
 export const choice = (name, path, more = {}) => ({ label: t(`action.${name}`), note: t(`action.${name}.note`), path, ...more });
@@ -70,20 +72,7 @@ export async function aboutDevice(d) {
   confirm(d.id, choices, facts.filter(Boolean));
 }
 
-const describeExtras = item => [item.size, ...item.options.map((option, n) => describeChoice(item.optionNames[n] ?? option.id, option))].filter(Boolean).join(", ");
-
-/** Returns the size, options and note of one of `listItems`. */
-const describeWishes = item => [describeExtras(item), item.note && `“${item.note}”`].filter(Boolean).join(" · ");
-
-/** Returns each distinct text once, with its number: "2 × Cola". */
-const countTexts = texts => [...new Set(texts)].map(text => `${texts.filter(other => other === text).length} × ${text}`);
-
-/** Returns a line for each pizza, one for each kind of side, and one for the order's note. A guest's text always comes last. */
-function listWishes(o) {
-  const describe = item => [item.title, describeStatement(item) && labelStatement(item), describeWishes(item)].filter(Boolean).join(" · ");
-  const items = listItems(o), sides = countTexts(items.filter(item => item.side).map(describe));
-  return [o.allergy && t("ticket.allergy", { allergens: listAllergens(o.allergy.avoid) }), ...items.filter(item => !item.side).map(describe), ...sides, o.note && `“${o.note}”`].filter(Boolean);
-}
+const listWishes = o => [drawTicket({ ...toTicket(o), number: "" })];
 
 const titleOrder = o => t("orders.one", { order: nameOrder(o) });
 
@@ -91,15 +80,15 @@ export const cancelOrder = o => confirm(titleOrder(o), [choice("cancel_order", `
 
 let tappedAt = -Infinity;
 
-/** Hands out an order, or undoes that. The next button moves under the finger, so a double tap counts once. */
-function tap(o, path) {
+/** Acts without a dialog. The next button moves under the finger, so a double tap counts once. */
+function tap(title, path, body) {
   if (performance.now() - tappedAt < 500) return;
   tappedAt = performance.now();
-  post(path).catch(error => confirm(titleOrder(o), [], [describeFailure(error)]));
+  post(path, body).catch(error => confirm(title, [], [describeFailure(error)]));
 }
 
-export const handOut = o => tap(o, `/v1/orders/${o.id}/collection`);
-export const undoHandOut = o => tap(o, `/v1/orders/${o.id}/collection/undo`);
+export const handOut = o => tap(titleOrder(o), `/v1/orders/${o.id}/collection`);
+export const undoHandOut = o => tap(titleOrder(o), `/v1/orders/${o.id}/collection/undo`);
 
 /** Opens an order in the counter's basket. */
 export function editOrder(order) {
@@ -112,11 +101,11 @@ export const showTimeline = o => import("./report/timeline.js").then(({ openTime
 const titlePizza = (p, o) => `${nameDish(p.recipe)} · ${titleOrder(o)}`;
 
 export const changePizza = (p, o) => confirm(titlePizza(p, o), [
-  choice(o.items.length > 1 ? "cancel_pizza" : "cancel_last_pizza", `/v1/pizzas/${p.id}/cancellation`, { danger: true })], listWishes(o), t("dialog.close"));
+  choice(o.items.length > 1 ? "cancel_pizza" : "cancel_last_pizza", `/v1/pizzas/${p.id}/cancellation`, { danger: true })], [drawPizzaTicket(p.id, o)], t("dialog.close"));
 
 /** Reports a bad pizza, so that it is made again. The new pizza has a new ID, so repeating the request has no further effect. */
 export function remake(p, o) {
-  confirm(titlePizza(p, o), [choice("remake", `/v1/pizzas/${p.id}/remake`, { danger: true, signed: true })]);
+  confirm(titlePizza(p, o), [choice("remake", `/v1/pizzas/${p.id}/remake`, { danger: true, signed: true })], [drawPizzaTicket(p.id, o)]);
   showPhotos([p.id]);
 }
 
@@ -137,13 +126,22 @@ export function rejectReady(o) {
 export const removeSide = (o, at) => confirm(titleOrder(o), [{ label: t("orders.remove_dish", { dish: listItems(o)[at].title }), method: "PUT",
   path: `/v1/orders/${o.id}/items`, body: { items: o.items.filter((_, n) => n !== at), previous_items: o.items } }], listWishes(o), t("dialog.close"));
 
+/** Returns the ticket of the pizza or the order that a question is about. */
+export function drawSubject(incident) {
+  if (incident.pizza) return drawPizzaTicket(incident.pizza);
+  const order = findOrder(incident.order);
+  return order && drawTicket(toTicket(order));
+}
+
 export function decide(incident, decision) {
   if (incident.kind === "allergy_conflict") return decideConflict(incident, decision);
   const label = nameDecision(incident, decision), danger = decision === "take_over";
+  // Nobody sees a remembered name without a dialog, so it could be another person's.
+  if (incident.kind === "allergy_unread") return tap(label, `/v1/incidents/${incident.id}/decision`, { decision, actor: access.name || t("allergy.staff"), reason: label });
   const only = { label, note: danger && t("decision.take_over.note"), danger, signed: true, reason: label, path: `/v1/incidents/${incident.id}/decision`, body: { decision }, place: decision === "on_device" };
   // These incidents need an engineer, who needs the kitchen's full text.
   const isTechnical = ["another_cluster", "obeys_another_controller", "ignores_instructions", "twin_devices"].includes(incident.kind);
-  confirm(t(incident.message.key, incident.message.values), [only], isTechnical ? [incident.question] : []);
+  confirm(t(incident.message.key, incident.message.values), [only], [isTechnical && incident.question, drawSubject(incident)].filter(Boolean));
   if (incident.photo) showPhotos([incident.pizza]);
 }
 

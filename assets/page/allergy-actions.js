@@ -4,12 +4,12 @@
 
 import { may } from "./access.js";
 import { Addendum } from "./addendum.js";
-import { describeConflicts } from "./allergy.js";
 import { confirm, describeFailure } from "./dialog.js";
 import { h } from "./dom.js";
 import { ask } from "./link.js";
+import { toTicket } from "./shift/ticket-data.js";
 import { t, translate } from "./text.js";
-import { listAllergens, nameOrder } from "./words.js";
+import { drawTicket } from "./ticket.js";
 
 /**
  * @param {Order} order
@@ -50,9 +50,5 @@ export async function decideConflict(incident, decision) {
     body: { decision },
     explain,
   };
-  confirm(
-    `${nameOrder(order)} · ${t("ticket.allergy", { allergens: listAllergens(order.allergy?.avoid) })}`,
-    [only],
-    describeConflicts(order),
-  );
+  confirm(label, [only], [drawTicket(toTicket(order))]);
 }

@@ -4,14 +4,17 @@
 /** @import { OrderView } from "kitchen-api" */
 
 import { h } from "./dom.js";
+import { findBands } from "./items.js";
 import { ALLERGENS } from "./statement.js";
 import { capital, t, translate } from "./text.js";
 import { listAllergens } from "./words.js";
 
 /**
  * @typedef {{ recipe: string, options?: string[], allergen: string, cause: string }} Conflict
- * @typedef {{ avoid: string[], conflicts: Conflict[], accepted: { conflicts: Conflict[], actor: string }[] }} Allergy
- * @typedef {Omit<OrderView, "allergy"> & { allergy?: Allergy | null }} Order An order of a kitchen or of the main backend.
+ * @typedef {{ conflicts: Conflict[], words?: string[], actor: string, at: string, reason: string }} Acceptance
+ * @typedef {{ avoid: string[], conflicts: Conflict[], unread?: string[], accepted: Acceptance[] }} Allergy
+ * @typedef {Omit<OrderView, "allergy"> & { allergy?: Allergy | null, staff_notes?: string[] }} Order An order of a kitchen or of the main backend.
+ * @typedef {{ items: Order["items"], lines?: { title: string, options: string[] }[] }} Named The items of an order or a basket.
  */
 
 /**
@@ -67,41 +70,110 @@ export function describeCauses(conflicts) {
     .join("; ");
 }
 
+/**
+ * Returns the button that marks a dish as another guest's. An allergen that is chosen later applies to this dish too.
+ * @param {string[]} avoid
+ * @param {string[]} exempt The allergens that the dish need not avoid.
+ * @param {(exempt: string[]) => void} set
+ */
+export function drawOthersButton(avoid, exempt, set) {
+  const isPressed = avoid.every(tag => exempt.includes(tag));
+  return (
+    avoid.length > 0 &&
+    h(
+      "button.others",
+      { key: "others", type: "button", "aria-pressed": String(isPressed), onclick: () => set(isPressed ? [] : avoid) },
+      t("allergy.someone_else"),
+    )
+  );
+}
+
 /** @param {Order} order */
-export const hasConflict = order => Boolean(order.allergy?.conflicts.length);
+export const hasConflict = ({ allergy }) => Boolean(allergy?.conflicts.length || allergy?.unread?.length);
 
 /**
- * Returns a sentence for each dish that has a conflict. By default, these are the conflicts without a decision.
- * @param {Order} order
+ * Returns a sentence for each dish that has a conflict.
+ * @param {Named} order
  * @param {Conflict[]} [conflicts]
  */
-export function describeConflicts(order, conflicts = order.allergy?.conflicts ?? []) {
+export function describeConflicts(order, conflicts = []) {
   const names = conflicts.map(conflict => nameItem(order, conflict));
   return [...new Set(names)].map(name => `${name}: ${describeCauses(conflicts.filter((_, n) => names[n] === name))}`);
 }
 
 /**
- * Returns an order's allergy in the form that `ticket.js` draws.
+ * Returns an order's allergy and notes in the form that `ticket.js` draws.
  * @param {Order} order
  */
-export const describeAllergy = order => ({
-  avoid_allergens: order.allergy?.avoid,
-  conflicts: describeConflicts(order),
-  acceptances: describeAcceptances(order),
-});
+export function describeAllergy(order) {
+  const { conflicts = [], unread = [], accepted = [] } = order.allergy ?? {};
+  const words = [...new Set([...unread, ...accepted.flatMap(acceptance => acceptance.words ?? [])])];
+  const notes = [order.note, ...order.items.map(item => typeof item !== "string" && item.note)];
+  return {
+    avoid_allergens: findBands(order).whole,
+    unread: words.length > 0,
+    conflicts: [...describeConflicts(order, conflicts), ...(unread.length > 0 ? [t("allergy.unread")] : [])],
+    acceptances: accepted.flatMap(acceptance => describeAcceptance(order, acceptance)),
+    note: order.note,
+    words: words.filter(text => !notes.some(note => note && note.includes(text))),
+    staff_notes: order.staff_notes,
+  };
+}
 
 /**
- * Returns a sentence for each decision to serve a dish despite the allergy.
- * @param {Order} order
+ * Returns a sentence for each dish that a person has decided to serve, and one if they have read the guest's words.
+ * @param {Named} order
+ * @param {Acceptance} acceptance
  * @returns {string[]}
  */
-const describeAcceptances = order =>
-  (order.allergy?.accepted ?? []).flatMap(({ conflicts, actor }) =>
-    describeConflicts(order, conflicts).map(conflict => t("allergy.accepted", { conflict, actor })),
+const describeAcceptance = (order, { conflicts, words = [], actor }) => [
+  ...describeConflicts(order, conflicts).map(conflict => t("allergy.accepted", { conflict, actor })),
+  ...(words.length > 0 ? [t("allergy.read_by", { actor })] : []),
+];
+
+/**
+ * Returns the box with which a person accepts conflicts, and the field for their name. Another list gets a box that is not ticked.
+ * @param {string[]} sentences
+ * @param {object} [box] Further attributes of the box.
+ */
+export const drawOverride = (sentences, box) =>
+  h(
+    "div.override",
+    { key: JSON.stringify(sentences) },
+    h(
+      "ul",
+      {},
+      sentences.map(text => h("li.conflict", {}, text)),
+    ),
+    h("label", {}, h("input", { type: "checkbox", name: "override", required: true, ...box }), t("allergy.override")),
+    h(
+      "label",
+      {},
+      t("dialog.actor"),
+      h("input", {
+        name: "actor",
+        required: true,
+        pattern: ".*\\S.*",
+        maxlength: 100,
+        autocomplete: "off",
+        value: localStorage.getItem("actor"),
+      }),
+    ),
   );
 
 /**
- * @param {Order} order
+ * Returns the field that accepts the conflicts of `drawOverride`, and the name for the option `actor` of its request.
+ * @param {HTMLFormElement} form
+ * @param {Conflict[]} conflicts
+ */
+export function readConsent(form, conflicts) {
+  const actor = String(new FormData(form).get("actor")).trim();
+  localStorage.setItem("actor", actor);
+  return { accepted_conflicts: conflicts, actor };
+}
+
+/**
+ * @param {Named} order
  * @param {Conflict} conflict
  */
 function nameItem({ items, lines }, { recipe, options = [] }) {

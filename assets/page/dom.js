@@ -43,15 +43,16 @@ export function drawHeadline([level, first, ...others]) {
   document.getElementById("banner").dataset.level = level;
   const headline = document.getElementById("headline");
   patch(headline, [first, others.length > 0 && h("small", {}, ` ${others.join(" ")}`)].filter(Boolean));
+  // A button that appears beside the headline also changes its room.
+  if (!fitted) new ResizeObserver(([{ contentRect }]) => requestAnimationFrame(() => { width = contentRect.width; shrinkToFit(headline); })).observe(headline);
   shrinkToFit(headline);
 }
 
-let fitted = "";
-addEventListener("resize", () => fitted && shrinkToFit(document.getElementById("headline")));
+let fitted = "", width = 0;
 
 /** Shrinks text to fit, because a wall screen can't be scrolled. Measuring is slow, so unchanged text is skipped. */
 function shrinkToFit(node) {
-  const state = [node.textContent, innerWidth, location.hash].join();
+  const state = [node.textContent, width, innerWidth, location.hash].join();
   if (state === fitted) return;
   fitted = state;
   for (let percent = 100; percent >= 60; percent -= 5) {

@@ -1,13 +1,15 @@
 // Shows a guest the progress of their order. If the replica that served the page fails, the page asks the others.
 
+import { describeCauses } from "./allergy.js";
 import { h, patch } from "./dom.js";
-import { listItems, toDish } from "./items.js";
+import { findBands, listAvoided, listItems, toDish } from "./items.js";
+import { listCauses } from "./statement.js";
 import { t, translate } from "./text.js";
 import { drawTicket } from "./ticket.js";
 import { formatTime } from "./words.js";
 
 const STEPS = ["accepted", "preparing", "baking", "packing", "ready"];
-const ASK_MS = 2_000, OLD_MS = 15_000;
+const ASK_MS = 2_000, SERVED_ASK_MS = 10_000, OLD_MS = 15_000;
 // Messengers percent-encode the link, and include the punctuation or tracking parameters that follow it. A key ends with 32 digits.
 const fragment = location.hash.replace(/%(?:25)*([0-7][\da-f])/gi, (_, code) => String.fromCharCode(parseInt(code, 16)));
 const [, id = "-", key = ""] = fragment.match(/^#([^/]+)\/(.*?~[\da-f]{32})/) ?? [];
@@ -30,24 +32,39 @@ async function read() {
   }
 }
 
+/** Returns the dishes, each with its conflicts. A warning may name an allergen that the dish had not declared at its hand-out. */
+function listDishes() {
+  const avoided = listAvoided(order);
+  return listItems(order).map((item, n) => {
+    const added = String([...new Set(item.options.filter(option => option.quantity !== 0).map(option => option.id))].sort());
+    const warnings = (order.allergy_warnings ?? []).filter(it => it.recipe === item.recipe && String(it.options ?? []) === added && avoided[n].includes(it.allergen));
+    const declared = avoided[n].filter(tag => !warnings.some(it => it.allergen === tag)).flatMap(allergen => listCauses(item, allergen).map(cause => ({ allergen, cause })));
+    return toDish({ ...item, side: false, conflicts: [describeCauses([...warnings, ...declared])].filter(Boolean) });
+  });
+}
+
 function draw() {
   if (isUnknown || !order) return [h("p", {}, t(isUnknown ? "guest.unknown" : "link.connecting"))];
   const at = STEPS.indexOf(order.stage), isReady = order.stage === "ready", isOld = Date.now() - readAt > OLD_MS;
   document.getElementById("kitchen").textContent = order.kitchen || "Brigade";
   document.title = translate("guest", order.stage);
-  return [order.display_number && h("p.soft", {}, t("guest.number")), h("p.number", {}, order.display_number), h("h2", { class: isReady && "good" }, translate("guest", order.stage)),
-    order.avoid_allergens?.some(tag => order.lines.some(line => line.allergens_unconfirmed || line.allergens.includes(tag))) && h("p.warn", { role: "alert" }, t("guest.conflict")),
+  const dishes = listDishes(), marked = dishes.filter(dish => dish.conflicts.length > 0), isWarned = order.allergy_warnings?.length > 0;
+  return [(isWarned || marked.length > 0) && h("div.guest-warning", { key: "warning", role: "alert", class: isWarned ? "allergy-band" : "warn" },
+    h("b", {}, t(isWarned ? "guest.warning" : "guest.conflict")), [...new Set(marked.map(dish => `${dish.title}: ${dish.conflicts}`))].map(text => h("p", {}, text))),
+  order.display_number && h("p.soft", {}, t("guest.number")), h("p.number", {}, order.display_number),
+    !(isWarned && order.stage === "collected") && h("h2", { class: isReady && "good" }, translate("guest", order.stage)),
     order.failure && h("p", {}, translate("guest.failure", order.failure)),
     h("p.time", { class: isOld && "warn" }, isOld ? t("guest.old", { time: formatTime(readAt) }) : isReady ? t("guest.collect") : order.expected_at && t("guest.expected", { time: formatTime(order.expected_at) })),
     h("ol.steps", {}, at >= 0 && STEPS.map((step, n) => h("li", { class: (n < at || isReady) && "done", "aria-current": n === at && !isReady && "step" }, translate("guest", step)))),
     // A replica of an earlier release sends only the names.
-    order.items ? drawTicket({ dishes: listItems(order).map(item => toDish({ ...item, side: false })), note: order.note, avoid_allergens: order.avoid_allergens }) : h("ul", {}, order.pizzas.map(name => h("li", {}, name))),
+    order.items ? drawTicket({ dishes, note: order.note, avoid_allergens: findBands(order).whole }) : h("ul", {}, order.pizzas.map(name => h("li", {}, name))),
     h("p.traces", { class: !order.avoid_allergens?.length && "soft" }, t("allergy.shared"), " ", t("guest.mistake"))];
 }
 
 addEventListener("hashchange", () => location.reload());
-while (!["collected", "cancelled"].includes(order?.stage)) {
+// A dish can gain an allergen after its hand-out, so the page of a guest with an allergy keeps asking.
+while (order?.stage !== "cancelled" && (order?.stage !== "collected" || order.avoid_allergens?.length)) {
   await read();
   patch(document.getElementById("main"), draw());
-  await new Promise(resolve => setTimeout(resolve, ASK_MS));
+  await new Promise(resolve => setTimeout(resolve, order?.stage === "collected" ? SERVED_ASK_MS : ASK_MS));
 }

@@ -3,11 +3,17 @@
 import { describeFailure } from "./dialog.js";
 import { h, patch } from "./dom.js";
 import { link } from "./link.js";
-import { nameDish } from "./store.js";
+import { findOrderOfPizza, nameDish } from "./store.js";
 import { t } from "./text.js";
 import { request } from "./token.js";
 
 export const labelButton = o => h("button.quiet.end", { onclick: () => showLabels(o) }, t("labels.title"));
+
+/** Offers the label of one pizza, unless it has left its order. */
+export function drawPizzaLabelButton(id) {
+  const pizzas = findOrderOfPizza(id)?.pizzas.filter(pizza => pizza.id === id);
+  return pizzas?.length > 0 && h("button.pizza-label", { key: "label", onclick: () => showLabels({ pizzas }) }, t("labels.one"));
+}
 
 async function showLabels(order) {
   const dialog = document.getElementById("labels");

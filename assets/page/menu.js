@@ -33,7 +33,7 @@ export function menu() {
   if (!store.menu) return [];
   const { offers, options, stock, unconfirmed } = findRows();
   const part = (heads, rows, draw) => rows.length > 0 && [table(heads, rows.slice(0, ROWS_MAX).map(draw)), rows.length > ROWS_MAX && h("p.soft", {}, t("page.more", { count: rows.length - ROWS_MAX }))];
-  return [unconfirmed > 0 && h("p.warn", { key: "unconfirmed" }, t("unconfirmed.count", { count: unconfirmed }), " ", may("/v1/menu/document", "PUT") ? h("a", { href: "#menu" }, t("unconfirmed.open")) : t("unconfirmed.ask_admin")),
+  return [unconfirmed > 0 && h("p.warn", { key: "unconfirmed" }, t("unconfirmed.count", { count: unconfirmed }), " ", may("/v1/menu/document", "PUT") ? h("a", { href: "#menu/allergens" }, t("unconfirmed.open")) : t("unconfirmed.ask_admin")),
     store.menu.items.length > 12 && h("input", { key: "search", type: "search", "aria-label": t("counter.search"), placeholder: t("counter.search"), value: search, oninput(event) { search = event.target.value; listeners.changed(); } }),
     part(["column.recipe", "column.status", "column.allergens"], offers, offerRow), part(["column.option", "column.status", "column.allergens"], options, optionRow),
     part(["column.ingredient", "column.status", "column.level", "column.reserved", "column.hoppers"], stock, stockRow)].flat().filter(Boolean);

@@ -5,13 +5,14 @@
 import { may } from "./access.js";
 import { describeFailure } from "./dialog.js";
 import { h } from "./dom.js";
-import { listItems, toDish } from "./items.js";
+import { listItems } from "./items.js";
 import { ask } from "./link.js";
 import { openModal } from "./modal.js";
+import { toTicket } from "./shift/ticket-data.js";
 import { nameDish } from "./store.js";
 import { t } from "./text.js";
 import { drawTicket } from "./ticket.js";
-import { formatTime, nameOrder } from "./words.js";
+import { formatTime } from "./words.js";
 
 /** @param {string} recipe */
 const locate = recipe => `/v1/recipes/${recipe}/orders`;
@@ -83,13 +84,13 @@ const drawOrders = (recipe, { items, complete }) => [
  * @param {Order} order
  */
 function drawOrder(recipe, order) {
-  const dishes = listItems(order)
-    .filter(item => item.recipe === recipe)
-    .map(toDish);
+  const ticket = toTicket(order);
+  const items = listItems(order);
+  const dishes = ticket.dishes.filter((_, n) => items[n].recipe === recipe);
   return h(
     "li.card",
     { key: order.id },
-    drawTicket({ number: nameOrder(order), dishes, note: order.note, avoid_allergens: order.allergy?.avoid }),
+    drawTicket({ ...ticket, dishes }),
     h(
       "small.soft",
       {},

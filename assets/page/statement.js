@@ -5,8 +5,8 @@ import { t, translate } from "./text.js";
 
 /**
  * @typedef {{ contains?: Record<string, string[]>, may_contain?: Record<string, string[]> }} Details
- * @typedef {{ allergens?: string[] | null, allergen_details?: Details, allergens_unconfirmed?: boolean }} Statement The fields of a recipe, an offer or an order's line.
- * @typedef {Statement & { options?: Record<string, Statement>, option_allergen_details?: Record<string, Details> }} DishStatement
+ * @typedef {{ allergens?: string[] | null, allergen_details?: Details, allergens_unconfirmed?: boolean, allergens_unknown?: string[] }} Statement The fields of a recipe, an offer or an order's line.
+ * @typedef {Statement & { options?: Record<string, Statement>, option_allergen_details?: Record<string, Details>, option_allergens_unknown?: Record<string, string[]> }} DishStatement
  * @typedef {Map<string, string[]>} Kinds The named kinds of each allergen. An empty list means any kind.
  */
 
@@ -35,12 +35,20 @@ export const isUnconfirmed = ({ allergens, allergens_unconfirmed }) =>
   Boolean(allergens_unconfirmed || allergens?.includes(ASK_STAFF));
 
 /**
- * Returns a text such as "gluten (wheat), milk; may contain nuts", or "ask staff". It is empty if nothing is declared.
+ * Returns a text such as "gluten (wheat); may contain nuts; not known: soy", or "ask staff". It is empty if there is nothing to tell.
  * @param {Statement} statement
+ * @param {string[]} [relevant] The unknown allergens that are worth naming. A list that rules out no allergen says so in any case.
  * @returns {string}
  */
-export const describeStatement = statement =>
-  isUnconfirmed(statement) ? t("statement.ask_staff") : describeAsRead(statement);
+export function describeStatement(statement, relevant = ALLERGENS) {
+  if (isUnconfirmed(statement)) return t("statement.ask_staff");
+  const unknown = statement.allergens_unknown ?? [];
+  const listed = describeAsRead(statement);
+  if (unknown.length > 0 && ALLERGENS.every(tag => unknown.includes(tag) || statement.allergens?.includes(tag)))
+    return listed ? t("statement.others_unknown", { allergens: listed }) : t("grid.unknown");
+  const named = formatKinds(new Map(unknown.filter(tag => relevant.includes(tag)).map(tag => [tag, []])));
+  return [listed, named && t("allergy.unknown", { allergens: named })].filter(Boolean).join("; ");
+}
 
 /**
  * Returns a text that needs no heading, such as "allergens: ask staff" or "allergens: none declared".
@@ -71,6 +79,7 @@ export const stateTopping = (dish, id) => ({
   allergens: dish.options?.[id]?.allergens,
   allergen_details: dish.option_allergen_details?.[id],
   allergens_unconfirmed: isUnconfirmed(dish),
+  allergens_unknown: dish.option_allergens_unknown?.[id],
 });
 
 /**
@@ -87,7 +96,23 @@ export function mergeStatements(statements) {
   return {
     ...joinStatement({ contained, possible: new Map(possible) }),
     allergens_unconfirmed: statements.some(isUnconfirmed),
+    allergens_unknown: ALLERGENS.filter(
+      tag => !contained.has(tag) && statements.some(statement => statement.allergens_unknown?.includes(tag)),
+    ),
   };
+}
+
+/**
+ * Returns why a statement conflicts with an allergen. Traces and a lack of knowledge are separate causes.
+ * @param {Statement} statement
+ * @param {string} allergen
+ * @returns {string[]}
+ */
+export function listCauses(statement, allergen) {
+  const { contained, possible } = splitStatement(statement);
+  if (contained.has(allergen)) return ["contains"];
+  const isUnknown = isUnconfirmed(statement) || statement.allergens_unknown?.includes(allergen);
+  return [...(possible.has(allergen) ? ["may_contain"] : []), ...(isUnknown ? ["unknown"] : [])];
 }
 
 /**

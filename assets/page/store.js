@@ -24,6 +24,7 @@ const READS = [
   { name: "later", path: `/v1/orders?status=scheduled&order=oldest&limit=500&${STALE}`, gap: 2_000, idle: 10_000, wakes: /order/ },
   { name: "collected", read: readCollected, gap: 500, idle: 10_000, wakes: /order_changed/ },
   { name: "incidents", path: `/v1/incidents?open=true&${STALE}`, gap: 200, idle: 3_000, wakes: /incident/ },
+  { name: "concerned", read: readConcerned, gap: 500, idle: 1_000, wakes: /incident/ },
   { name: "escalations", path: `/v1/escalations?${STALE}`, gap: 500, idle: 15_000, wakes: /escalated/ },
   { name: "checklist", path: "/v1/checklist", gap: 2_000, idle: 10_000, wakes: /recipe|menu|device|token|order_changed/, whole: true },
   { name: "recipes", path: `/v1/recipes?${STALE}`, gap: 500, idle: 60_000, wakes: /recipe|menu/, grows: true },
@@ -141,6 +142,30 @@ async function findStrays() {
     const { json } = await ask(`/v1/pizzas/${id}?${STALE}`);
     store.pizzas.set(id, { ...json, at: performance.now() });
   }
+}
+
+/** Each of these orders costs a request every second. The others follow once the first questions are answered. */
+const CONCERNED_MAX = 20;
+
+const listOrders = () => [store.open, store.handout, store.later].flatMap(list => list ?? []);
+const findKnown = isWanted => listOrders().find(isWanted) ?? store.concerned?.find(isWanted);
+
+/** A pizza's ID begins with the number of its order. */
+const owns = (order, pizza) => pizza.startsWith(`${order.number}.`);
+
+export const findOrder = id => findKnown(o => o.id === id);
+export const findOrderOfPizza = pizza => findKnown(o => owns(o, pizza));
+
+/** Reads the orders that a question or a stray pizza is about, and that no list has, such as those that were handed out. */
+async function readConcerned() {
+  const listed = listOrders(), incidents = store.incidents ?? [];
+  const read = path => ask(`${path}?${STALE}`).then(({ json }) => json, error => void reportFault(error));
+  const pizzas = [...incidents.flatMap(i => i.pizza ?? []), ...store.pizzas.keys()].filter(id => !listed.some(o => owns(o, id))).slice(0, CONCERNED_MAX);
+  const owners = await Promise.all(pizzas.map(async id => findOrderOfPizza(id)?.id ?? (await read(`/v1/pizzas/${id}`))?.order));
+  const served = incidents.filter(i => i.kind === "allergen_served");
+  const ids = [...new Set([...served.map(i => i.order), ...owners, ...incidents.map(i => i.order)])].filter(id => id && !listed.some(o => o.id === id));
+  const orders = await Promise.all(ids.slice(0, CONCERNED_MAX).map(async id => (await read(`/v1/orders/${id}`)) ?? findOrder(id)));
+  store.concerned = orders.filter(Boolean);
 }
 
 const UNDO_MAX = 6;

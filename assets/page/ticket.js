@@ -10,29 +10,54 @@ import { describeChoice, listAllergens } from "./words.js";
 
 /**
  * @typedef {{ title: string, quantity?: number, part?: string }} Choice
- * @typedef {Statement & { title: string, side?: boolean, size?: string | null, choices: Choice[], note?: string | null }} Dish
- * @typedef {{ number?: string, dishes: Dish[], note?: string | null, avoid_allergens?: string[], conflicts?: string[], acceptances?: string[] }} Ticket
+ * @typedef {{ avoid_allergens?: string[], for_others?: string[], unread?: boolean, conflicts?: string[], acceptances?: string[] }} Marks
+ *   `for_others` has the allergens that only another guest of the order avoids.
+ * @typedef {Statement & Marks & { title: string, side?: boolean, size?: string | null, choices: Choice[], note?: string | null, relevant?: string[] }} Dish
+ *   `relevant` limits the unknown allergens that are named.
+ * @typedef {{ note?: string | null, words?: string[], staff_notes?: string[] }} Notes
+ * @typedef {Marks & Notes & { number?: string, dishes: Dish[] }} Ticket
  */
 
 /** @param {Ticket} ticket */
-export const drawTicket = ({ number, dishes, note, ...allergy }) =>
+export const drawTicket = ticket =>
   h(
     "span.ticket-body",
     {},
-    number && h("b.ticket-number", {}, number),
-    drawAllergy(allergy),
-    countDishes(dishes).map(drawDish),
-    note && drawNote("ticket.order_note", note),
+    ticket.number && h("b.ticket-number", {}, ticket.number),
+    drawAllergy(ticket),
+    countDishes(ticket.dishes).map(drawDish),
+    drawNotes(ticket),
   );
 
 /**
- * Returns the band, the open conflicts and the accepted ones.
- * @param {Omit<Ticket, "dishes">} ticket
+ * Returns the bands, the open conflicts and the accepted ones, for an order or for one of its dishes.
+ * @param {Marks} marks
  */
-export const drawAllergy = ({ avoid_allergens, conflicts = [], acceptances = [] }) => [
+export const drawAllergy = ({ avoid_allergens, for_others = [], unread, conflicts = [], acceptances = [] }) => [
   drawBand(avoid_allergens),
+  Boolean(unread) && h("b.allergy-band", {}, t("label.unread")),
+  for_others.length > 0 && h("b.for-others", {}, t("label.for_others", { names: listAllergens(for_others) })),
   conflicts.map(text => h("b.conflict", {}, text)),
   acceptances.map(text => h("span.ticket-accepted", {}, text)),
+];
+
+/**
+ * Returns the dishes that have their own bands, for a view that shows no whole ticket.
+ * @param {(Marks & { title: string })[]} dishes
+ */
+export const drawDishBands = dishes =>
+  dishes
+    .filter(dish => dish.for_others)
+    .map(dish => h("span.ticket-dish", {}, h("b.ticket-title", {}, dish.title), drawAllergy(dish)));
+
+/**
+ * Returns the guest's note, their other words about an allergy, and the staff's notes.
+ * @param {Notes} notes
+ */
+export const drawNotes = ({ note, words = [], staff_notes = [] }) => [
+  note ? drawNote("ticket.order_note", note) : false,
+  words.map(text => drawNote("ticket.words", text)),
+  staff_notes.map(text => h("b.ticket-note.staff", {}, t("label.staff_note", { note: text }))),
 ];
 
 /**
@@ -44,14 +69,15 @@ export const drawBand = (avoided = []) =>
   h("b.allergy-band", { key: "band" }, t("ticket.allergy", { allergens: listAllergens(avoided) }));
 
 /**
- * Returns a line for each of a dish's choices, its note and its allergens. Removals come first.
+ * Returns a dish's own band, and a line for each of its choices, its note and its allergens. Removals come first.
  * @param {Dish} dish
  */
-export function drawWishes({ choices, note, ...statement }) {
-  const allergens = describeStatement(statement);
+export function drawWishes({ choices, note, relevant, ...dish }) {
+  const allergens = describeStatement(dish, relevant);
   const draw = (/** @type {Choice} */ choice) =>
     h(choice.quantity === 0 ? "b.ticket-removal" : "span.ticket-choice", {}, describeChoice(choice.title, choice));
   return [
+    drawAllergy(dish),
     ...[...choices].sort((a, b) => Number(b.quantity === 0) - Number(a.quantity === 0)).map(draw),
     note ? drawNote("ticket.note", note) : false,
     allergens.length > 0 && h("span.ticket-allergens", {}, t("ticket.allergens", { allergens })),

@@ -62,10 +62,12 @@ export const signOutButton = () => h("button.quiet", { key: "out", onclick() { s
 export const drawOrderId = () => `counter-${Array.from(crypto.getRandomValues(new Uint8Array(8)), byte => byte.toString(16).padStart(2, "0")).join("")}`;
 
 /** Sends a request with the token. Throws an Error with the `status` and the `problem` document if the request is refused. */
-export async function request(url, { body, method = "POST", limitMs = 5_000, more = {} } = {}) {
+export async function request(url, { body, method = "POST", limitMs = 5_000, more = {}, actor = "" } = {}) {
   const options = { signal: AbortSignal.timeout(limitMs), cache: "no-store", headers: headers() };
   const isFile = body instanceof Blob, type = isFile ? "application/octet-stream" : "application/json";
-  if (body) Object.assign(options, { method, headers: headers({ ...more, "content-type": type }), body: isFile ? body : JSON.stringify(body) });
+  // A header takes bytes, and the API reads them as UTF-8.
+  const signature = actor && { "brigade-actor": String.fromCharCode(...new TextEncoder().encode(actor)) };
+  if (body) Object.assign(options, { method, headers: headers({ ...more, ...signature, "content-type": type }), body: isFile ? body : JSON.stringify(body) });
   const answer = await fetch(url, options).catch(throwNoResponse);
   if (answer.ok) return answer;
   const problem = await answer.json().catch(() => ({}));

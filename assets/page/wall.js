@@ -5,10 +5,10 @@ import { h } from "./dom.js";
 import { isLate, isLost, needsHands } from "./headline.js";
 import { findHoldingQuestion } from "./shift/questions.js";
 import { listSteps } from "./shift/rescue.js";
-import { toTicket } from "./shift/ticket-data.js";
+import { toPizzaTicket, toTicket } from "./shift/ticket-data.js";
 import { left, store } from "./store.js";
 import { formatHour, t } from "./text.js";
-import { countLines, drawTicket } from "./ticket.js";
+import { countLines, drawAllergy, drawTicket } from "./ticket.js";
 import { nameBriefly } from "./words.js";
 
 const TILES_MAX = 20, READY_MAX = 4;
@@ -42,8 +42,12 @@ function steps() {
     tiles.length > TILES_MAX && h("p.wall-word", { key: "more" }, t("page.more", { count: tiles.length - TILES_MAX })));
 }
 
-const stepTile = ({ key, name, what, shown: [level, time, text] }) => h("article.tile.bad.instruction", { key }, h("span.tile-name", {}, name), what && h("span.tile-pizza", {}, what),
+const stepTile = ({ key, name, pizza, shown: [level, time, text] }) => h("article.tile.bad.instruction", { key }, h("span.tile-name", {}, name), pizza && drawTilePizza(toPizzaTicket(pizza)),
   h("div", { class: level }, h("b.tile-count", {}, time), h("span.tile-what", {}, text)));
+
+/** A tile has no room for the whole ticket, so it names the pizza and shows its bands. */
+const drawTilePizza = ticket => ticket && h("span.tile-pizza", {}, [ticket.dishes[0]?.title, ticket.number].filter(Boolean).join(", "),
+  drawAllergy({ avoid_allergens: ticket.avoid_allergens, unread: ticket.unread }), ticket.dishes.map(drawAllergy));
 
 function numbers() {
   const all = store.handout ?? [];

@@ -95,6 +95,11 @@ def confirm_dialog(page, choice=None, reason="a test", actor="ann"):
     submit_dialog(page)
 
 
+def accept_conflicts(page, actor="ann"):
+    page.check("[name=override]")
+    page.fill(".override [name=actor]", actor)
+
+
 def shoot(page, name, is_whole=False):
     path = Path(os.environ["SCREENSHOTS"], f"{name}.png")
     page.screenshot(path=path, full_page=is_whole)

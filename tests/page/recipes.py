@@ -13,7 +13,7 @@ def add_allergen_dishes(kitchen):
     options = {
         "walnuts": {"title": "Walnuts", "allergens": ["nuts"]},
         "pesto": {"title": "Pesto", "allergens": ["milk", "nuts"]},
-        "basil": {"title": "Basil"},
+        "basil": {"title": "Basil", "allergens": []},
     }
     traces = {"may_contain": {"nuts": []}}
     details = {"walnuts": {"contains": {"nuts": ["walnuts"]}}, "pesto": traces}
@@ -29,3 +29,11 @@ def change_recipe(kitchen, name, **changes):
     recipe = kitchen.get(f"/v1/recipes/{name}")
     del recipe["id"], recipe["version"]
     kitchen.put(f"/v1/recipes/{name}", recipe | changes)
+
+
+def forget_law(kitchen):
+    """Makes the menu one whose owner has not been asked for its law."""
+    document = kitchen.get("/v1/menu/document")
+    for dish in document["menu"]["dishes"].values():
+        dish["allergen_law"] = None
+    kitchen.put("/v1/menu/document", {"revision": document["revision"], "menu": document["menu"]})

@@ -99,6 +99,44 @@ def test_pizza_that_is_reported_as_bad_is_made_again(kitchen, visit):
     expect(page.locator(".ticket.order", has_text=re.compile("Made again: .*judged bad"))).to_be_visible()
 
 
+def test_card_and_dialog_about_pizza_of_ended_order_show_its_ticket(kitchen, visit):
+    items = ["margherita", {"recipe": "funghi", "size": "large"}]
+    kitchen.put("/v1/orders/left", {"items": items, "avoid_by_item": [[], ["nuts"]], "priority": 100})
+    wait_until("the order is ready", lambda: kitchen.get("/v1/orders/left")["status"] == "READY")
+    pizza = kitchen.get("/v1/orders/left")["pizzas"][1]["id"]
+    kitchen.ask(f"/v1/pizzas/{pizza}/remake", {"actor": "ann", "reason": "dropped"})
+    wait_until("it is ready again", lambda: kitchen.get("/v1/orders/left")["status"] == "READY")
+    kitchen.ask("/v1/orders/left/collection", {})
+    page = visit(kitchen, "tablet")
+    card = page.locator(".question", has_text="Throw away")
+    ticket = re.compile(r"^#\d+1 × Funghi, LargeALLERGY: nuts")
+    expect(card.locator(".pizza-ticket")).to_have_text(ticket)
+    card.locator("button.main").click()
+    expect(page.locator("#dialog .pizza-ticket")).to_have_text(ticket)
+    inspect(page, "pizza-card")
+
+
+def test_late_allergy_is_limited_to_one_dish_and_survives_change(kitchen, visit):
+    def list_avoided():
+        return [own["avoid_allergens"] or None for own in kitchen.get("/v1/orders/later")["item_allergens"]]
+
+    tomorrow = time.strftime("%Y-%m-%dT%H:00:00Z", time.gmtime(time.time() + 86_400))
+    kitchen.put("/v1/orders/later", {"items": ["margherita", "funghi"], "ready_at": tomorrow})
+    page = visit(kitchen)
+    open_order(page, "#later").locator(".add-allergy").click()
+    page.click("#addendum [value=milk]")
+    page.locator("#addendum .others").last.click()
+    page.click("#addendum .main")
+    expect(page.locator("#later .conflict")).to_have_text("Margherita: contains milk")
+    assert list_avoided() == [["milk"], None]
+    open_order(page, "#later").locator(".edit").click()
+    page.locator(".dish", has_text="Diavola").click()
+    page.locator(".cart .others").last.click()
+    page.click(".changing .main")
+    expect(page.locator("#later .for-others")).to_have_count(2)
+    assert list_avoided() == [["milk"], None, None]
+
+
 def test_order_for_later_is_changed(kitchen, visit):
     tomorrow = time.strftime("%Y-%m-%dT%H:00:00Z", time.gmtime(time.time() + 86_400))
     order = {"items": ["funghi"], "ready_at": tomorrow, "display_number": "42", "guest_name": "<b>Zoë</b>"}
@@ -109,14 +147,14 @@ def test_order_for_later_is_changed(kitchen, visit):
     choose(page, "sizes", "Large")
     page.click(".topping[data-id=anchovies]")
     page.locator(".dish", has_text="Diavola").click()
-    page.fill(".changing [name=note]", "no garlic")
+    page.fill(".changing [name=staff_note]", "no garlic")
     page.fill(".changing [name=time]", "23:59")
     inspect(page, "order-change")
     page.click(".changing .main")
     expect(page.locator("#later")).to_contain_text(re.compile("42 · <b>Zoë.*Funghi.*Diavola"))
     changed = kitchen.get("/v1/orders/later")
     first = changed["items"][0]
-    assert (first["size"], first["options"][0]["id"], changed["note"]) == ("large", "anchovies", "no garlic")
+    assert (first["size"], first["options"][0]["id"], changed["staff_notes"]) == ("large", "anchovies", ["no garlic"])
     assert changed["ready_at"][14:16] == "59"
 
     open_order(page, "#later").locator(".remove").first.click()
@@ -130,7 +168,7 @@ def test_basket_does_not_overwrite_note_from_elsewhere(kitchen, visit):
     kitchen.put("/v1/orders/later", {"items": ["funghi"], "ready_at": tomorrow})
     page = visit(kitchen)
     open_order(page, "#later").locator(".edit").click()
-    page.fill(".changing [name=note]", "ring twice")
+    page.fill(".changing [name=staff_note]", "ring twice")
     kitchen.ask("/v1/orders/later", {"note": "NUT ALLERGY"}, "PATCH")
     page.click(".changing .main")
     expect(page.locator(".changing [role=alert]")).to_contain_text("Someone else")

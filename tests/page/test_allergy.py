@@ -5,9 +5,9 @@ import time
 
 import pytest
 from inspection import PHONE, TABLET, inspect
-from pages import confirm_dialog, fill_dialog, open_order, shoot, show, wait_until
+from pages import accept_conflicts, confirm_dialog, fill_dialog, open_order, shoot, show, wait_until
 from playwright.sync_api import expect
-from recipes import add_allergen_dishes, change_recipe
+from recipes import add_allergen_dishes, change_recipe, forget_law
 
 WITH_WALNUTS = {"recipe": "roma", "options": [{"id": "walnuts"}]}
 
@@ -116,15 +116,16 @@ def test_override_covers_only_conflicts_that_were_shown(kitchen, visit):
     # The page does not learn of the next change before the button is pressed.
     page.route(re.compile(r"/v1/menu\?"), lambda route: route.abort())
     with page.expect_event("requestfailed", lambda request: "/v1/menu?" in request.url):
-        page.check("[name=override]")
+        accept_conflicts(page)
     change_recipe(kitchen, "roma", allergens=["gluten", "nuts"])
     page.click(".counter .main")
     expect(page.locator(".override")).to_contain_text("Roma: contains nuts")
+    expect(page.locator("[name=override]")).not_to_be_checked()
     assert "allergy" not in kitchen.get("/v1/orders?limit=1")["items"][0]
-    page.check("[name=override]")
+    accept_conflicts(page, "Łucja")
     (accepted,) = place(page, kitchen)["allergy"]["accepted"]
     assert [conflict["recipe"] for conflict in accepted["conflicts"]] == ["bianca", "brownie", "roma"]
-    expect(page.locator(".receipt")).to_contain_text("Brownie: contains nuts. Accepted by admin")
+    expect(page.locator(".receipt")).to_contain_text("Brownie: contains nuts. Accepted by admin: Łucja")
     look(page, "receipt")
 
 
@@ -138,8 +139,9 @@ def test_no_dish_looks_fine_while_conflicts_are_unknown(kitchen, visit):
     page.click(".counter .main")
     expect(page.locator(".basket [role=alert]")).to_contain_text("Allergie des Gastes")
     look(page, "unchecked")
-    page.unroute("**/v1/menu/conflicts*")
     expect(page.locator(".override")).to_contain_text("Brownie: enthält Schalenfrüchte")
+    page.unroute("**/v1/menu/conflicts*")
+    expect(page.locator(".unchecked")).to_have_count(0)
 
 
 def test_allergy_survives_reload_and_ends_with_its_guest(kitchen, visit):
@@ -169,7 +171,7 @@ def test_changed_order_and_waiting_basket_keep_their_own_allergies(kitchen, visi
     expect(page.locator(".changing .allergy-band")).to_have_text("ALLERGY: nuts")
     avoid(page, "soy")
     find_dish(page, "Brownie").click()
-    page.check("[name=override]")
+    accept_conflicts(page)
     page.click(".changing .main")
     expect(page.locator("#later .allergy-band")).to_have_text("ALLERGY: nuts, soy")
     expect(page.locator("#later .ticket-accepted")).to_contain_text("Brownie: contains nuts")
@@ -183,12 +185,12 @@ def test_late_allergy_stops_hand_out_until_remake(kitchen, visit):
     ticket = page.locator("#ready .ticket", has_text="Roma")
     ticket.locator(".add-allergy").click()
     page.click("#addendum [value=nuts]")
-    page.fill("#addendum [name=note]", "severe")
+    page.fill("#addendum [name=staff_note]", "severe")
     look(page, "addendum")
     kitchen.ask("/v1/orders/late", {"note": "napkins"}, "PATCH")
     page.click("#addendum .main")
     card = page.locator(".question", has_text="Roma + Walnuts: contains nuts")
-    expect(card).to_contain_text("napkins · severe")
+    expect(card.locator(".ticket-note")).to_have_text(["Note for the order: napkins", "Staff: severe"])
     expect(ticket).to_have_count(0)
     show(page, "wall")
     expect(page.locator(".wall-ready .bad")).to_contain_text("Don't hand out")
@@ -251,7 +253,7 @@ def test_head_office_marks_conflicts_and_adds_allergy_on_receipt(chain, page):
     show(page, "counter/kitchen1")
     avoid(page, "milk")
     page.locator(".dish:enabled:has(.conflict)").first.click()
-    page.check("[name=override]")
+    accept_conflicts(page)
 
     def is_placed():
         # On a busy machine, the kitchen can be out of order for a moment. The page then asks for another press.
@@ -263,7 +265,7 @@ def test_head_office_marks_conflicts_and_adds_allergy_on_receipt(chain, page):
     expect(page.locator(".receipt .ticket-accepted")).to_contain_text("milk")
     page.click(".receipt .add-allergy")
     page.click("#addendum [value=nuts]")
-    page.fill("#addendum [name=note]", "severe")
+    page.fill("#addendum [name=staff_note]", "severe")
     unanswered = {"status": "ACCEPTED", "requested_allergens": ["nuts"]}
     page.route("**/v1/orders/counter-*", lambda route: route.fulfill(json=unanswered))
     page.click("#addendum .main")
@@ -274,4 +276,86 @@ def test_head_office_marks_conflicts_and_adds_allergy_on_receipt(chain, page):
     expect(page.locator(".receipt .allergy-band")).to_have_text("ALLERGY: milk, nuts")
     look(page, "office")
     page.goto(page.locator(".receipt a").evaluate("link => link.href"))
-    expect(page.locator(".allergy-band")).to_have_text("ALLERGY: milk, nuts")
+    expect(page.locator(".ticket-body .allergy-band")).to_have_text("ALLERGY: milk, nuts")
+
+
+def test_family_orders_without_override_and_each_dish_has_its_band(kitchen, visit):
+    page = visit(kitchen, "counter", width=1280, height=800)
+    avoid(page, "nuts")
+    for title in ["Roma", "Brownie"]:
+        find_dish(page, title).click()
+    expect(page.locator(".override")).to_contain_text("Brownie: contains nuts")
+    page.locator(".cart li", has_text="Brownie").locator(".others").click()
+    expect(page.locator(".override")).to_have_count(0)
+    shoot(page, "family-counter")
+    order = place(page, kitchen)
+    assert [own["avoid_allergens"] for own in order["item_allergens"]] == [["nuts"], []]
+    assert order["allergy"]["accepted"] == []
+
+    # A later allergen applies to every dish, and the earlier one stays with its own.
+    page.click(".receipt .add-allergy")
+    page.click("#addendum [value=fish]")
+    shoot(page, "family-addendum")
+    page.click("#addendum .main")
+    show(page, "tablet")
+    dishes = page.locator("#ready .ticket", has_text="Roma").locator(".ticket-dish")
+    bands = ["Roma.*ALLERGY: fish, nuts", "Brownie.*ALLERGY: fish.*NOT for the guest who avoids nuts"]
+    expect(dishes).to_have_text([re.compile(band) for band in bands])
+    inspect(page, "family-ticket", sizes=(TABLET,), schemes=("light",))
+
+
+def test_unread_words_take_one_tap_and_served_guest_is_warned(kitchen, visit, new_page):
+    words = "allergic to <b>kiwi</b>"
+    cook(kitchen, "kiwi", ["roma"], note=words, avoid_allergens=["sesame"])
+    page = visit(kitchen, "tablet", width=1280, height=800)
+    card = page.locator(".question", has_text="not fully understood")
+    expect(card.locator("q")).to_contain_text(words)
+    expect(card.locator(".add-allergy")).to_be_visible()
+    shoot(page, "unread-card")
+    card.get_by_role("button", name="I have read it").click()
+    ticket = page.locator("#ready .ticket", has_text="kiwi")
+    expect(ticket.locator(".allergy-band")).to_have_text(["ALLERGY: sesame", "ALLERGY: read the note"])
+    kitchen.ask("/v1/orders/kiwi/collection", {})
+
+    guest = new_page(*PHONE)
+    guest.goto(kitchen.apis[1] + kitchen.get("/v1/orders/kiwi/guest-link")["url"])
+    expect(guest.locator(".allergy-band")).to_have_text("ALLERGY: sesame")
+    change_recipe(kitchen, "roma", allergens=["gluten", "milk", "sesame"])
+    expect(page.locator(".question").first).to_contain_text(re.compile("Warn the guest now.*ALLERGY: sesame.*Roma"))
+    expect(page.locator("#banner")).to_have_attribute("data-level", "alarm")
+    shoot(page, "served-card")
+    show(page, "report")
+    page.fill("[data-part=search] input", str(kitchen.get("/v1/orders/kiwi")["daily_number"]))
+    page.keyboard.press("Enter")
+    expect(page.locator("#timeline")).to_contain_text(re.compile("ALLERGY: sesame.*dmin read the words"))
+    shoot(page, "allergy-timeline")
+    expect(guest.get_by_role("alert")).to_contain_text(re.compile("Don't eat yet.*Roma: contains sesame"))
+    inspect(guest, "guest-warning", sizes=(PHONE,), schemes=("light",))
+
+
+def test_grid_settles_only_unknown_cells(kitchen, visit):
+    def list_unknown():
+        return {dish["recipe"]: set(dish.get("allergens_unknown", [])) for dish in kitchen.get("/v1/menu")["items"]}
+
+    forget_law(kitchen)
+    page = visit(kitchen, "menu/allergens", width=1024, height=768)
+    page.click(".law.card [value=us]")
+    page.click(".tabs [name=dishes]")
+    for title in ["Baklava", "Tonno"]:
+        page.fill(".adding input", title)
+        page.keyboard.press("Enter")
+        expect(page.locator(".entry [name=title]")).to_have_value(title)
+    page.check(".entry [value=fish]")
+    page.click(".tabs [name=allergens]")
+    page.get_by_role("button", name="Gluten: mark").click()
+    page.click("tr[data-id=brownie] .settle")
+    page.click("tr[data-id=roma] [value=celery]")
+    expect(page.locator("tr[data-id=roma] [value=gluten]")).to_have_attribute("data-state", "contains")
+    inspect(page, "allergen-grid", sizes=((1024, 768),), schemes=("light",))
+    page.click("button[name=check]")
+    page.check(".menu-preview [name=confirm]")
+    page.click(".menu-preview .main")
+    expect(page.locator(".notice")).to_have_text("The menu is saved.")
+    unknown = list_unknown()
+    assert (unknown["brownie"], unknown["roma"]) == (set(), {"lupin", "molluscs", "mustard", "sulphites"})
+    assert (len(unknown["baklava"]), unknown["baklava"] - unknown["tonno"]) == (13, {"fish"})

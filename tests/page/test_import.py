@@ -1,7 +1,10 @@
 """The dialog in which an owner checks how a spreadsheet was read."""
 
-from inspection import inspect
+import re
+
+from inspection import PHONE, TABLET, inspect
 from playwright.sync_api import expect
+from recipes import forget_law
 
 FREE_FROM = "Key: ✓ = <b>free</b> from\nName,Price EUR,Gluten,Milk,Nuts\nBianca,8.50,,,✓\nRossa,7.00,,✓,✓\n"
 
@@ -21,9 +24,9 @@ def test_owner_reverses_corrects_and_confirms_allergens(kitchen, visit):
     upload(page, FREE_FROM)
     unconfirmed = page.locator(".reading td .warn")
     expect(page.locator(".reading .unread")).to_contain_text("Key: ✓ = <b>free</b> from")
-    expect(page.get_by_label("Bianca: Allergens")).to_have_value("nuts")
+    expect(page.get_by_label("Bianca: Allergens")).to_have_value(re.compile("^nuts; unknown: celery"))
     page.click("[name=free_from]")
-    expect(page.get_by_label("Bianca: Allergens")).to_have_value("gluten, milk")
+    expect(page.get_by_label("Bianca: Allergens")).to_have_value(re.compile("^gluten, milk; unknown: celery"))
     inspect(page, "import-reading")
     page.click("[name=confirm_allergens]")
     expect(unconfirmed).to_have_count(0)
@@ -42,6 +45,19 @@ def test_owner_reverses_corrects_and_confirms_allergens(kitchen, visit):
     saved = kitchen.get("/v1/recipes/rossa")
     assert saved["allergen_details"] == {"contains": {"gluten": ["wheat"]}, "may_contain": {"nuts": []}}
     assert not saved.get("allergens_unconfirmed")
+
+
+def test_law_is_asked_at_first_import_only(kitchen, visit):
+    forget_law(kitchen)
+    page = visit(kitchen, "menu")
+    upload(page, "Name,Price EUR,Allergens\nClam,9.00,milk\n")
+    inspect(page, "import-law", sizes=(TABLET, PHONE), schemes=("light",))
+    page.click(".law [value=us]")
+    expect(page.locator(".menu-preview")).to_contain_text(re.compile("milk; not known: .*molluscs"))
+    save(page)
+    upload(page, "Name,Price EUR,Allergens\nTuna,9.00,fish\n")
+    expect(page.locator(".menu-preview")).to_contain_text(re.compile("fish; not known: .*molluscs"))
+    expect(page.locator(".law")).to_have_count(0)
 
 
 def test_accepting_warnings_does_not_confirm_allergens(kitchen, visit):

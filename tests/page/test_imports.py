@@ -5,7 +5,7 @@ import urllib.error
 
 import pytest
 from inspection import inspect
-from pages import show, wait_until
+from pages import accept_conflicts, show, wait_until
 from playwright.sync_api import expect
 
 NOTE = "SEVERE NUT ALLERGY <img src=x onerror=alert(1)>"
@@ -63,7 +63,7 @@ def test_answers_on_card_place_order_and_can_be_corrected(chain, page):
     card.get_by_label("Does “Hold the” add or remove?").select_option("remove")
     card.get_by_role("button", name="Save and try again").click()
     expect(card.locator(".allergy-band")).to_contain_text("nuts")
-    card.get_by_role("checkbox").check()
+    accept_conflicts(page)
     inspect(page, "office-import-conflict")
     card.get_by_role("button", name="Make it anyway").click()
     expect(card).to_have_count(0)

@@ -197,6 +197,7 @@ def test_price_changes_without_loss_and_removed_allergen_reaches_staff(chain, of
     office.click(".entries [data-id=funghi]")
     office.fill("form.entry [name=price]", "12.90")
     office.check("form.entry [value=milk]")
+    office.get_by_role("button", name="It is free of all of these").click()
     expect(review()).not_to_contain_text("no longer")
     save()
     price = {"amount": 1290, "currency": "EUR"}

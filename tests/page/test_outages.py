@@ -2,8 +2,8 @@
 
 import re
 
-from inspection import inspect
-from pages import IS_BAKING, IS_LIVE, confirm_dialog, shoot, show, wait_for
+from inspection import TABLET, inspect
+from pages import IS_BAKING, IS_LIVE, confirm_dialog, shoot, show, wait_for, wait_until
 from playwright.sync_api import expect
 from recipes import copy_recipe
 
@@ -95,6 +95,26 @@ def test_staff_hold_moving_robots_before_they_empty_an_oven(start_kitchen, visit
     page.locator(".step button").first.click()
     expect(page.locator("body")).to_contain_text("no robot is sent there", ignore_case=True)
     shoot(page, "stalled-held")
+
+
+def test_pizza_that_is_taken_out_has_its_ticket_and_label(kitchen, visit):
+    kitchen.wait_for_own_order()
+    copy_recipe(kitchen, "slow", title="Slow", allergens=["gluten"], bake_ms=20_000, window_ms=60_000)
+    kitchen.put("/v1/orders/two", {"items": ["slow"] * 2, "avoid_by_item": [["nuts"], []]})
+    page = visit(kitchen, width=1280, height=800)
+    wait_until("both bake", lambda: {p["state"] for p in kitchen.get("/v1/orders/two")["pizzas"]} == {"BAKING"})
+    for robot in kitchen.get("/v1/devices?kind=robot.after_oven")["items"]:
+        kitchen.ask(f"/v1/devices/{robot['id']}/hold", {})
+    step = page.locator(".step:has(.allergy-band)")
+    expect(step).to_contain_text(re.compile("1 × Slow.*ALLERGY: nuts"))
+    expect(page.locator(".step .for-others")).to_have_text("NOT for the guest who avoids nuts")
+    inspect(page, "rescue-tickets", sizes=(TABLET,), schemes=("light",))
+    step.get_by_role("button", name="Label").click()
+    expect(page.locator("#labels[open] img")).to_have_count(1)
+    page.keyboard.press("Escape")
+    show(page, "wall")
+    expect(page.locator(".tile .allergy-band")).to_have_text("ALLERGY: nuts")
+    shoot(page, "rescue-wall")
 
 
 def test_checklist_has_one_step_for_whole_belt(start_kitchen, visit, pytestconfig):

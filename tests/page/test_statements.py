@@ -1,4 +1,4 @@
-"""The menu editor keeps the details of allergens, and confirms only the lists that a person has ticked."""
+"""The menu editor keeps the details of allergens, and confirms only the lists that a person has seen."""
 
 import pytest
 from inspection import PHONE, TABLET, inspect
@@ -15,13 +15,14 @@ def editor(kitchen, visit):
     return page
 
 
-def open_entry(page, name):
+def open_entry(page, name, tab="dishes"):
+    page.click(f".tabs [name={tab}]")
     page.click(f".entries [data-id={name}]")
     expect(page.locator(".entries [aria-current]")).to_have_attribute("data-id", name)
 
 
-def save(page, button="button[name=check]"):
-    page.click(button)
+def save(page):
+    page.click("button[name=check]")
     expect(page.locator(".menu-preview .main")).to_be_visible()
     inspect(page, "statement-preview", sizes=(TABLET,), schemes=("light",), is_whole=True)
     for box in page.locator(".menu-preview [name=confirm]").all():
@@ -34,30 +35,28 @@ def list_unconfirmed(kitchen):
     return {offer["recipe"] for offer in kitchen.get("/v1/menu")["items"] if offer.get("allergens_unconfirmed")}
 
 
-def test_only_ticked_dish_is_confirmed(kitchen, editor):
-    row = editor.locator(".unconfirmed li:has([value=verde])")
-    expect(row).to_contain_text("celeryCapers: mustard")
-    row.locator("input").check()
-    row.get_by_role("button").click()
-    expect(editor.locator("form.entry [name=title]")).to_have_value("Verde")
-    editor.check("form.entry [value=gluten]")
-    expect(row.locator("input")).not_to_be_checked()
-    inspect(editor, "unconfirmed", sizes=(TABLET, PHONE), schemes=("light",), is_whole=True)
-    editor.get_by_role("button", name="Copy").first.click()
+def test_only_chosen_dish_is_confirmed(kitchen, editor):
+    row = editor.locator("tr[data-id=verde]")
+    expect(row).to_contain_text("Capers: mustard")
+    inspect(editor, "unconfirmed", sizes=(TABLET, PHONE), schemes=("light",))
+    row.locator("[value=gluten]").click()
+    open_entry(editor, "verde")
+    editor.get_by_role("button", name="Copy").last.click()
     open_entry(editor, "roma")
     editor.check("form.entry [value=capers]")
     save(editor)
     assert list_unconfirmed(kitchen) == {"verde", "copy-of-verde", "roma"}
-    row.locator("input").check()
-    save(editor, ".unconfirmed .main")
+    editor.click(".tabs [name=allergens]")
+    row.locator(".confirm").click()
+    save(editor)
     assert list_unconfirmed(kitchen) == {"copy-of-verde", "roma"}
 
 
 def test_confirmation_does_not_cover_change_from_elsewhere(kitchen, editor):
-    editor.fill("form.entry [name=price]", "12.90")
-    editor.check(".unconfirmed [value=verde]")
+    editor.click("tr[data-id=roma] [value=soy]")
+    editor.click("tr[data-id=verde] .confirm")
     change_recipe(kitchen, "verde", allergens=["fish"])
-    save(editor, ".unconfirmed .main")
+    save(editor)
     assert list_unconfirmed(kitchen) == {"verde"}
 
 
@@ -69,8 +68,7 @@ def test_details_survive_merge_and_reach_each_dish_with_topping(kitchen, editor)
         editor.get_by_label(f"{allergen}: contains or may contain").select_option("possible")
     open_entry(editor, "bianca")
     editor.check("form.entry [value=walnuts]")
-    editor.click(".tabs [name=options]")
-    open_entry(editor, "walnuts")
+    open_entry(editor, "walnuts", "options")
     editor.get_by_label("Nuts: contains or may contain").select_option("both")
     editor.get_by_label("Nuts: kinds that it may contain").fill("pecans")
     theirs = {"contains": {"gluten": ["spelt", "wheat"]}}
@@ -83,19 +81,3 @@ def test_details_survive_merge_and_reach_each_dish_with_topping(kitchen, editor)
     walnuts = {"contains": {"nuts": ["walnuts"]}, "may_contain": {"nuts": ["pecans"]}}
     assert roma["option_allergen_details"] == {"walnuts": walnuts, "pesto": {"may_contain": {"nuts": []}}}
     assert kitchen.get("/v1/recipes/bianca")["option_allergen_details"] == {"walnuts": walnuts}
-
-
-def test_dish_from_kitchen_keeps_its_own_statement(kitchen, visit):
-    script = """async menus => {
-        const { toDocument, toDraft } = await import("./page/editor/statements.js");
-        const [own, other] = menus.map(toDraft);
-        (await import("./page/editor/merge.js")).takeDishes(own, other);
-        return toDocument(own).dishes;
-    }"""
-    traces = {"options": {"pesto": {}}, "option_allergen_details": {"pesto": {"may_contain": {"nuts": []}}}}
-    certain = {"options": {"pesto": {}}, "allergens_unconfirmed": True}
-    shared = {"sizes": {}, "options": {"pesto": {"allergens": ["nuts"]}}}
-    menus = [shared | {"dishes": {"a": traces}}, shared | {"dishes": {"b": certain}}]
-    page = visit(kitchen)
-    for pair in [menus, menus[::-1]]:
-        assert page.evaluate(script, pair) == {"a": traces, "b": certain}

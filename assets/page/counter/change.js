@@ -5,16 +5,18 @@
 /** @import { Conflicts } from "./conflicts.js" */
 /** @import { Ask } from "./form.js" */
 
-import { describeConflicts } from "../allergy.js";
+import { appendNote, isSame } from "../addendum.js";
+import { describeAllergy } from "../allergy.js";
 import { h } from "../dom.js";
 import { explainFailure } from "../failure.js";
+import { listAvoided } from "../items.js";
 import { t } from "../text.js";
-import { drawBand } from "../ticket.js";
+import { drawNotes } from "../ticket.js";
 import { nameOrder } from "../words.js";
 import { fromLocal, toLocal } from "../zone.js";
 import { Guard } from "./guard.js";
 import { KeptLine } from "./kept.js";
-import { countItems, formatTotal, listConflicts } from "./line.js";
+import { countItems, formatTotal } from "./line.js";
 
 /** @typedef {{ order: OrderView & Order, close: () => void }} Edit */
 
@@ -26,8 +28,6 @@ function splitTime(time) {
   const local = toLocal(new Date(time ?? Date.now()).getTime());
   return { date: local.slice(0, 10), time: time ? local.slice(11, 16) : "" };
 }
-
-const isSame = (/** @type {unknown} */ a, /** @type {unknown} */ b) => JSON.stringify(a) === JSON.stringify(b);
 
 export class Change {
   isBusy = false;
@@ -45,18 +45,14 @@ export class Change {
     this.guard = new Guard(page, { fixed: order.allergy?.avoid });
     /** @type {import("./line.js").Line[]} */
     this.lines = order.items.map((_, n) => new KeptLine(order, n, offers));
-    this.before = { note: order.note ?? "", ...splitTime(order.ready_at) };
+    for (const [n, own] of listAvoided(order).entries())
+      this.lines[n].exempt = this.guard.avoid.filter(tag => !own.includes(tag));
+    this.wasSplit = this.lines.some(line => line.exempt.length > 0);
+    this.before = { staff_note: "", ...splitTime(order.ready_at) };
     this.fields = { ...this.before };
   }
 
-  /** An order keeps an allergen that its dish has since lost, so the menu alone does not show all of its conflicts. */
-  #listConflicts() {
-    const found = listConflicts(this.lines, this.page.conflicts);
-    return found.length > 0 ? [...new Set([...found, ...describeConflicts(this.edit.order)])] : [];
-  }
-
   draw() {
-    const conflicts = this.#listConflicts();
     const {
         lines,
         fields,
@@ -73,7 +69,7 @@ export class Change {
           name,
           autocomplete: "off",
           value: this.before[name],
-          disabled: hasStarted && name !== "note",
+          disabled: hasStarted && name !== "staff_note",
           oninput: (/** @type {{ target: HTMLInputElement }} */ { target }) => {
             fields[name] = target.value.trim();
             changed();
@@ -88,7 +84,7 @@ export class Change {
         inert: this.isBusy,
         onsubmit: (/** @type {SubmitEvent} */ event) => {
           event.preventDefault();
-          this.save();
+          this.save(/** @type {HTMLFormElement} */ (event.target));
         },
       },
       h(
@@ -97,45 +93,44 @@ export class Change {
         h("h2", {}, t("counter.change", { order: nameOrder(order) })),
         h("button.quiet.end", { type: "button", onclick: close }, t("dialog.cancel")),
       ),
-      drawBand(this.guard.avoid),
-      h(
-        "ul.cart",
-        { key: "cart" },
-        lines.map(line => line.draw(changed, () => lines.splice(lines.indexOf(line), 1), this.page.conflicts)),
-      ),
+      this.guard.drawCart(lines),
+      h("div", { key: "notes" }, drawNotes(describeAllergy(order))),
       h(
         "div.guest-fields",
         { key: "fields" },
-        field("note", { maxlength: 3000 }),
+        field("staff_note", { maxlength: 300 }),
         field("time", { type: "time" }),
         fields.time && field("date", { type: "date", required: true }),
       ),
       hasStarted && h("small.soft", { key: "started" }, t("counter.order_started")),
-      this.guard.drawOverride(conflicts),
+      this.guard.drawOverride(lines),
       this.fault && h("p.bad", { key: "fault", role: "alert" }, this.fault),
       h(
         "button.main",
-        {
-          key: "save",
-          type: "submit",
-          disabled: this.isBusy || countItems(lines) === 0 || !this.guard.permits(conflicts),
-        },
+        { key: "save", type: "submit", disabled: this.isBusy || countItems(lines) === 0 || !this.guard.permits(lines) },
         [t("counter.save"), formatTotal(lines)].filter(Boolean).join(" · "),
       ),
     );
   }
 
-  async save() {
+  /** @param {HTMLFormElement} form */
+  async save(form) {
     Object.assign(this, { isBusy: true, fault: "" });
     this.page.changed();
-    this.fault = await this.#send().catch(explainFailure);
+    this.fault = await this.#send(form).catch(error => {
+      this.guard.noteRefusal(this.lines, error);
+      return explainFailure(error);
+    });
     this.isBusy = false;
     if (!this.fault) this.edit.close();
     this.page.changed();
   }
 
-  /** Returns the reason why nothing was sent, or an empty text. */
-  async #send() {
+  /**
+   * Returns the reason why nothing was sent, or an empty text.
+   * @param {HTMLFormElement} form
+   */
+  async #send(form) {
     const {
         fields,
         before,
@@ -147,29 +142,25 @@ export class Change {
     const isMoved = fields.time !== before.time || (Boolean(fields.time) && fields.date !== before.date),
       readyAt = fields.time ? fromLocal(fields.date, fields.time) : null;
     if (isMoved && readyAt && !(readyAt.getTime() > Date.now())) return t("counter.time_passed");
-    const allergy = await this.guard.prepareFields(() => this.#listConflicts());
+    const allergy = this.guard.readFields(this.lines, form, this.wasSplit);
     if (!allergy) return t("problem.allergen-conflict");
-    const details = {
-      ...allergy,
-      ...(fields.note !== before.note && { note: fields.note }),
-      ...(isMoved && { ready_at: readyAt?.toISOString() ?? null }),
-    };
-    if (isSame(details, {})) {
+    const { actor, ...details } = { ...allergy, ...(isMoved && { ready_at: readyAt?.toISOString() ?? null }) };
+    if (isSame(details, {}) && !fields.staff_note) {
       await ask(`${path}/items`, { method: "PUT", body: { items, previous_items: order.items }, limitMs: 15_000 });
       return "";
     }
     // This route has no `previous_items`, and a note that was added elsewhere may name an allergy.
     const { json: now } = await ask(path);
-    if (
-      !isSame(
-        [now.items, now.note, now.ready_at, now.allergy],
-        [order.items, order.note, order.ready_at, order.allergy],
-      )
-    )
-      return t("counter.changed_elsewhere");
-    // The order may be ready by now. It then still takes an allergy or a note, but no items.
+    const summarize = (/** @type {Order} */ own) => [own.items, own.note, own.ready_at, own.allergy, listAvoided(own)];
+    if (!isSame(summarize(now), summarize(order))) return t("counter.changed_elsewhere");
+    // The order may be ready by now. It then still takes an allergy or a note, but no other items.
     const hasOtherItems = items.length !== order.items.length || this.lines.some(line => line.isNew);
-    await ask(path, { method: "PATCH", body: { ...(hasOtherItems && { items }), ...details }, limitMs: 15_000 });
+    const body = {
+      ...((hasOtherItems || "avoid_by_item" in details) && { items }),
+      ...details,
+      ...appendNote(now, fields.staff_note),
+    };
+    await ask(path, { method: "PATCH", body, actor, limitMs: 15_000 });
     return "";
   }
 }

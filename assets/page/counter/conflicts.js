@@ -2,9 +2,9 @@
 
 /** @import { OfferView } from "kitchen-api" */
 /** @import { Conflict } from "../allergy.js" */
-/** @import { DishStatement, Statement } from "../statement.js" */
+/** @import { DishStatement } from "../statement.js" */
 
-import { ALLERGENS, isUnconfirmed, splitStatement, stateTopping } from "../statement.js";
+import { ALLERGENS, listCauses, stateTopping } from "../statement.js";
 
 /**
  * @typedef {{ items: OfferView[], sold_out?: OfferView[] }} Menu
@@ -91,25 +91,19 @@ export class Conflicts {
 export const estimateConflicts = async (avoid, offers) =>
   offers.flatMap(offer =>
     [undefined, ...Object.keys(offer.options ?? {})].flatMap(option => {
-      const isUndeclared = !option && !offer.kind && !offer.allergens?.length;
-      const judge = (/** @type {string} */ allergen) =>
-        isUndeclared ? "unknown" : findCause(option ? stateTopping(offer, option) : offer, allergen);
-      return avoid
-        .map(allergen => ({ recipe: offer.recipe, options: option ? [option] : [], allergen, cause: judge(allergen) }))
-        .filter(({ cause }) => cause);
+      const statement = option ? stateTopping(offer, option) : offer;
+      const hasOthers = statement.allergens?.some(tag => !ALLERGENS.includes(tag));
+      const judged = hasOthers ? { ...statement, allergens_unknown: ALLERGENS } : statement;
+      return avoid.flatMap(allergen =>
+        listCauses(judged, allergen).map(cause => ({
+          recipe: offer.recipe,
+          options: option ? [option] : [],
+          allergen,
+          cause,
+        })),
+      );
     }),
   );
-
-/**
- * @param {Statement} statement
- * @param {string} allergen
- */
-function findCause(statement, allergen) {
-  const { contained, possible } = splitStatement(statement);
-  if (contained.has(allergen)) return "contains";
-  if (possible.has(allergen)) return "may_contain";
-  return isUnconfirmed(statement) || statement.allergens?.some(tag => !ALLERGENS.includes(tag)) ? "unknown" : "";
-}
 
 /**
  * @param {DishStatement} dish
@@ -117,5 +111,7 @@ function findCause(statement, allergen) {
  */
 const summarize = (dish, option) =>
   JSON.stringify(
-    option ? stateTopping(dish, option) : [dish.allergens, dish.allergen_details, dish.allergens_unconfirmed],
+    option
+      ? stateTopping(dish, option)
+      : [dish.allergens, dish.allergen_details, dish.allergens_unconfirmed, dish.allergens_unknown],
   );

@@ -138,7 +138,13 @@ export class DishList {
         {},
         offer.sold_out ? t("menu.sold_out") : offer.price && formatPrice(offer.price.amount, offer.price.currency),
       ),
-      h("small.soft", {}, isUnconfirmed(offer) ? labelStatement(offer) : describeStatement(offer)),
+      h(
+        "small.soft",
+        {},
+        offer.allergens?.length && !isUnconfirmed(offer)
+          ? describeStatement(offer, [])
+          : describeStatement(offer, []) && labelStatement(offer),
+      ),
       drawMark(this.conflicts.find(offer.recipe)),
     );
   }

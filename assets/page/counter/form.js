@@ -9,9 +9,10 @@ import { Addendum } from "../addendum.js";
 import { describeAllergy } from "../allergy.js";
 import { h, loadStyles } from "../dom.js";
 import { explainFailure } from "../failure.js";
+import { listItems } from "../items.js";
 import { ALLERGENS } from "../statement.js";
 import { t } from "../text.js";
-import { drawAllergy, drawBand } from "../ticket.js";
+import { drawAllergy, drawDishBands, drawNotes } from "../ticket.js";
 import { drawOrderId } from "../token.js";
 import { formatTime, nameOrder } from "../words.js";
 import { fromLocal, toLocal } from "../zone.js";
@@ -19,7 +20,7 @@ import { Change } from "./change.js";
 import { Conflicts, estimateConflicts } from "./conflicts.js";
 import { DishList } from "./dishes.js";
 import { Guard } from "./guard.js";
-import { Line, countItems, formatTotal, listConflicts } from "./line.js";
+import { Line, countItems, formatTotal } from "./line.js";
 import { drawWishes } from "./wishes.js";
 
 await loadStyles("counter.css");
@@ -181,7 +182,6 @@ class Counter {
 
   drawBasket() {
     const { guard } = this.draft;
-    const conflicts = listConflicts(this.draft.lines, this.conflicts);
     const { draft } = this,
       { lines } = draft,
       count = countItems(lines);
@@ -223,14 +223,8 @@ class Counter {
           t(draft.isOpen ? "dialog.close" : "counter.show"),
         ),
       ),
-      drawBand(guard.avoid),
-      count > 0
-        ? h(
-            "ul.cart",
-            { key: "cart" },
-            lines.map(line => line.draw(this.changed, () => lines.splice(lines.indexOf(line), 1), this.conflicts)),
-          )
-        : h("p.soft.cart", { key: "empty" }, t("counter.empty")),
+      guard.drawCart(lines),
+      count === 0 && h("p.soft.cart", { key: "empty" }, t("counter.empty")),
       h(
         "div.guest-fields",
         { key: "fields" },
@@ -245,11 +239,11 @@ class Counter {
         field("note", { maxlength: 3000 }),
         draft.time && field("date", { type: "date", value: today, min: today, required: true }),
       ),
-      guard.drawOverride(conflicts),
+      guard.drawOverride(lines),
       draft.fault && h("p.bad", { key: "fault", role: "alert" }, draft.fault),
       h(
         "button.main",
-        { key: "place", type: "submit", disabled: draft.isBusy || count === 0 || !guard.permits(conflicts) },
+        { key: "place", type: "submit", disabled: draft.isBusy || count === 0 || !guard.permits(lines) },
         [t("counter.place", { count }), formatTotal(lines)].filter(Boolean).join(" · "),
       ),
     );
@@ -268,23 +262,21 @@ class Counter {
       draft.fault = t("counter.time_passed");
       return this.changed();
     }
-    Object.assign(draft, { isBusy: true, fault: "" });
+    const allergy = draft.guard.readFields(draft.lines, /** @type {HTMLFormElement} */ (event.target));
+    Object.assign(draft, { isBusy: Boolean(allergy), fault: allergy ? "" : t("problem.allergen-conflict") });
     this.changed();
-    const allergy = await draft.guard.prepareFields(() => listConflicts(draft.lines, this.conflicts));
-    if (!allergy) {
-      Object.assign(draft, { isBusy: false, fault: t("problem.allergen-conflict") });
-      return this.changed();
-    }
+    if (!allergy) return undefined;
     sessionStorage.setItem(PENDING, draft.id);
     try {
+      const { actor, ...fields } = allergy;
       const body = {
         guest_name,
         note,
         ready_at: readyAt?.toISOString(),
         items: draft.lines.map(line => line.toItem()),
-        ...allergy,
+        ...fields,
       };
-      const { json: placed } = await this.ask(path, { method: "PUT", body, limitMs: 15_000 });
+      const { json: placed } = await this.ask(path, { method: "PUT", body, actor, limitMs: 15_000 });
       sessionStorage.removeItem(PENDING);
       sessionStorage.removeItem(ALLERGY);
       const link = await this.fetchLink(path);
@@ -293,6 +285,7 @@ class Counter {
         { order: await this.awaitNumber(placed, path), ...link, total: formatTotal(draft.lines) },
       ];
     } catch (error) {
+      draft.guard.noteRefusal(draft.lines, error);
       Object.assign(draft, { fault: await this.explain(/** @type {any} */ (error), path), isBusy: false });
     }
     return this.changed();
@@ -360,7 +353,7 @@ const drawReceipt = ({ order, link, isLocal, total }, close, amend) =>
     h("h3.wish", {}, nameOrder(order)),
     total && h("b", {}, total),
     drawAllergy(describeAllergy(order)),
-    order.note && h("p.wish", {}, t("ticket.order_note", order)),
+    h("div.ticket-body", {}, drawDishBands(listItems(order)), drawNotes(describeAllergy(order))),
     h(
       "p",
       {},

@@ -1,15 +1,29 @@
-// The allergy of one basket, and the decision to order despite it. That decision ends as soon as the list of conflicts changes.
+// The allergy of one basket, and the decision to order despite it. That decision covers only the conflicts that are shown.
 
+/** @import { Conflict } from "../allergy.js" */
 /** @import { Conflicts } from "./conflicts.js" */
+/** @import { Line } from "./line.js" */
 
-import { describeCauses, drawPicker, toggleTag } from "../allergy.js";
+import {
+  describeCauses,
+  describeConflicts,
+  drawOthersButton,
+  drawOverride,
+  drawPicker,
+  readConsent,
+  toggleTag,
+} from "../allergy.js";
 import { h } from "../dom.js";
+import { placeBands, spreadAllergy } from "../items.js";
 import { t } from "../text.js";
+import { drawAllergy, drawBand } from "../ticket.js";
 
 export class Guard {
   isPicking = false;
-  /** The conflicts beside which the box was ticked, as JSON. */
+  /** The sentences beside which the box was ticked, as JSON. */
   #accepted = "";
+  /** The conflicts that the last refusal named, and the basket that it was about. */
+  #refusal = { basket: "", conflicts: /** @type {Conflict[]} */ ([]) };
 
   /**
    * @param {{ conflicts: Conflicts, changed: () => void }} page
@@ -44,51 +58,110 @@ export class Guard {
     ];
   }
 
-  /** @param {string[]} conflicts */
-  permits(conflicts) {
-    return conflicts.length === 0 || JSON.stringify(conflicts) === this.#accepted;
+  /**
+   * Returns the band, and the lines with their own bands and conflicts.
+   * @param {Line[]} lines
+   */
+  drawCart(lines) {
+    const { conflicts, changed } = this.page;
+    const avoided = this.#listAvoided(lines);
+    const { whole, dishes } = placeBands(this.avoid, avoided);
+    const draw = (/** @type {Line} */ line, /** @type {number} */ n) => {
+      const found = line.findConflicts(conflicts, avoided[n]);
+      const setExempt = (/** @type {string[]} */ exempt) => {
+        line.exempt = exempt;
+        changed();
+      };
+      // The conflicts of a new line are listed beside the box that accepts them.
+      const marks = [
+        drawAllergy(dishes[n]),
+        (!found || !line.isNew) && drawMark(found),
+        (lines.length > 1 || line.exempt.length > 0) && drawOthersButton(this.avoid, line.exempt, setExempt),
+      ];
+      return line.draw(changed, () => lines.splice(n, 1), conflicts, marks);
+    };
+    return [
+      drawBand(whole),
+      lines.length > 0 && h("ul.cart", { key: "cart" }, lines.map(draw)),
+      lines.some((line, n) => line.exempt.some(tag => avoided[n].includes(tag))) &&
+        h("p.warn", { key: "nobody" }, t("allergy.no_dish")),
+    ];
   }
 
-  /** @param {string[]} conflicts A sentence for each conflict in the basket. */
-  drawOverride(conflicts) {
-    const key = JSON.stringify(conflicts);
+  /** @param {Line[]} lines */
+  permits(lines) {
+    const sentences = this.#describe(lines);
+    return sentences.length === 0 || JSON.stringify(sentences) === this.#accepted;
+  }
+
+  /** @param {Line[]} lines */
+  drawOverride(lines) {
+    const sentences = this.#describe(lines);
+    const key = JSON.stringify(sentences);
     if (key !== this.#accepted) this.#accepted = "";
     const onchange = (/** @type {{ target: HTMLInputElement }} */ { target }) => {
       this.#accepted = target.checked ? key : "";
       this.page.changed();
     };
-    return (
-      conflicts.length > 0 &&
-      h(
-        "div.override",
-        { key },
-        h(
-          "ul",
-          {},
-          conflicts.map(text => h("li.conflict", {}, text)),
-        ),
-        h(
-          "label",
-          {},
-          h("input", { type: "checkbox", name: "override", checked: key === this.#accepted, onchange }),
-          t("allergy.override"),
-        ),
-      )
-    );
+    return sentences.length > 0 && drawOverride(sentences, { checked: key === this.#accepted, onchange });
   }
 
   /**
-   * Returns the allergy's fields for a request, or null if a conflict has no decision. The API's flag accepts any conflict, so they are read again first.
-   * @param {() => string[]} listConflicts
+   * Returns the allergy's fields for a request, or null if a conflict has no decision.
+   * @param {Line[]} lines
+   * @param {HTMLFormElement} form
+   * @param {boolean} [wasSplit] True if the order's dishes differ in their allergies so far.
    */
-  async prepareFields(listConflicts) {
-    await this.page.conflicts.refresh(this.avoid);
-    const conflicts = listConflicts();
-    if (!this.permits(conflicts)) return null;
+  readFields(lines, form, wasSplit = false) {
+    if (!this.permits(lines)) return null;
+    const conflicts = this.#listConflicts(lines);
+    const byItem = this.#listAvoided(lines).flatMap((own, n) => Array.from({ length: lines[n].count }, () => own));
+    const isSplit = wasSplit || byItem.some(own => own.length < this.avoid.length);
     return {
-      ...(this.added.length > 0 && { avoid_allergens: this.added }),
-      ...(conflicts.length > 0 && { accept_allergen_conflicts: true }),
+      ...(isSplit ? { avoid_by_item: byItem } : this.added.length > 0 && { avoid_allergens: this.added }),
+      ...(conflicts.length > 0 && readConsent(form, conflicts)),
     };
+  }
+
+  /**
+   * Asks again with the conflicts that a refusal names.
+   * @param {Line[]} lines
+   * @param {any} error
+   */
+  noteRefusal(lines, error) {
+    const conflicts = error.problem?.conflicts;
+    if (conflicts?.length > 0) this.#refusal = { basket: this.#summarize(lines), conflicts };
+  }
+
+  /** @param {Line[]} lines */
+  #listAvoided(lines) {
+    return spreadAllergy(
+      this.avoid,
+      lines.map(line => this.avoid.filter(tag => !line.exempt.includes(tag))),
+    );
+  }
+
+  /** @param {Line[]} lines */
+  #summarize(lines) {
+    return JSON.stringify([lines.map(line => line.toItem()), this.#listAvoided(lines)]);
+  }
+
+  /**
+   * Returns the conflicts that need a decision. There are none while a new line is unchecked: a refusal then names them.
+   * @param {Line[]} lines
+   * @returns {Conflict[]}
+   */
+  #listConflicts(lines) {
+    if (this.#refusal.basket === this.#summarize(lines)) return this.#refusal.conflicts;
+    const avoided = this.#listAvoided(lines);
+    const found = lines.map((line, n) => (line.isNew ? line.findConflicts(this.page.conflicts, avoided[n]) : []));
+    return found.includes(null) ? [] : found.flatMap(own => own ?? []);
+  }
+
+  /** @param {Line[]} lines */
+  #describe(lines) {
+    const items = /** @type {import("../allergy.js").Named["items"]} */ (lines.map(line => line.toItem()));
+    return describeConflicts({ items, lines: lines.map(line => line.listNames()) }, this.#listConflicts(lines));
   }
 }
 

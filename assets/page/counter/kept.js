@@ -54,6 +54,10 @@ export class KeptLine extends Line {
     return isFixed ? options.filter(({ quantity }) => quantity !== 0).map(({ id }) => id) : super.listAdded();
   }
 
+  listNames() {
+    return this.kept.isFixed ? this.kept.names : super.listNames();
+  }
+
   toItem() {
     const { quantity, ...item } = super.toItem();
     return /** @type {ReturnType<Line["toItem"]>} */ ({
@@ -66,14 +70,15 @@ export class KeptLine extends Line {
    * @param {() => void} changed
    * @param {() => void} remove
    * @param {Conflicts} conflicts
+   * @param {unknown} marks
    */
-  draw(changed, remove, conflicts) {
+  draw(changed, remove, conflicts, marks) {
     const {
       fields: { options = [], note },
       names,
       isFixed,
     } = this.kept;
-    if (!isFixed) return super.draw(changed, remove, conflicts);
+    if (!isFixed) return super.draw(changed, remove, conflicts, marks);
     const wishes = [
       names.size,
       ...options.map((option, n) => describeChoice(names.options[n] ?? option.id, option)),
@@ -104,7 +109,7 @@ export class KeptLine extends Line {
       ),
       wishes && h("p", {}, wishes),
       h("small.soft.allergens", {}, labelStatement(names)),
-      this.describeConflicts(conflicts).map(({ text }) => h("b.conflict", {}, text)),
+      marks,
     );
   }
 }

@@ -1,9 +1,9 @@
 // One line of the basket: a dish with its number, size, toppings and note.
 
 /** @import { OfferView } from "kitchen-api" */
+/** @import { Conflict } from "../allergy.js" */
 /** @import { Conflicts } from "./conflicts.js" */
 
-import { describeCauses } from "../allergy.js";
 import { h } from "../dom.js";
 import { labelStatement, mergeStatements, stateTopping } from "../statement.js";
 import { t } from "../text.js";
@@ -24,6 +24,8 @@ export class Line {
   lastTopping = "";
   /** @type {Map<string, { quantity: number, part: string }>} */
   choices = new Map();
+  /** @type {string[]} The allergens that this line need not avoid, because it is for someone else. */
+  exempt = [];
 
   /** @param {OfferView} offer */
   constructor(offer) {
@@ -42,7 +44,7 @@ export class Line {
   }
 
   get isPlain() {
-    return this.size === this.usualSize && this.choices.size === 0 && !this.note;
+    return this.size === this.usualSize && this.choices.size === 0 && !this.note && this.exempt.length === 0;
   }
 
   /** True unless the order already has this item. */
@@ -78,17 +80,34 @@ export class Line {
     return [...this.choices].filter(([, { quantity }]) => quantity > 0).map(([id]) => id);
   }
 
+  /** Returns the titles of the dish and of the toppings in `toItem`. */
+  listNames() {
+    const { offer } = this;
+    return {
+      title: nameOffer(offer),
+      options: this.toItem().options?.map(({ id }) => offer.options?.[id]?.title || id) ?? [],
+    };
+  }
+
   /**
-   * Returns a sentence for the dish and for each added topping, if it conflicts or could not be compared.
+   * Returns the conflicts of the dish with its added toppings, as the API names them. Returns null if they are not known.
    * @param {Conflicts} conflicts
+   * @param {string[]} avoid
+   * @returns {Conflict[] | null}
    */
-  describeConflicts(conflicts) {
-    return [undefined, ...this.listAdded()].flatMap(id => {
-      const found = conflicts.find(this.offer.recipe, id);
-      const name = nameOffer(this.offer) + (id ? ` + ${this.offer.options?.[id]?.title || id}` : "");
-      return found?.length === 0
-        ? []
-        : [{ text: `${name}: ${found ? describeCauses(found) : t("allergy.unchecked")}`, isKnown: Boolean(found) }];
+  findConflicts(conflicts, avoid) {
+    const options = this.listAdded().sort();
+    const parts = [undefined, ...options].map(id => conflicts.find(this.offer.recipe, id));
+    if (avoid.length > 0 && parts.includes(null)) return null;
+    return avoid.flatMap(allergen => {
+      const found = parts.flatMap(part => part ?? []).filter(conflict => conflict.allergen === allergen);
+      const causes = new Set(found.map(({ cause }) => cause));
+      return (causes.has("contains") ? ["contains"] : [...causes]).map(cause => ({
+        recipe: this.offer.recipe,
+        options,
+        allergen,
+        cause,
+      }));
     });
   }
 
@@ -96,8 +115,9 @@ export class Line {
    * @param {() => void} changed
    * @param {() => void} remove
    * @param {Conflicts} conflicts
+   * @param {unknown} marks The line's allergy.
    */
-  draw(changed, remove, conflicts) {
+  draw(changed, remove, conflicts, marks) {
     const { offer, count } = this,
       name = nameOffer(offer);
     const chosen = [
@@ -146,25 +166,9 @@ export class Line {
         { key: "allergens" },
         labelStatement(mergeStatements([present, ...this.listAdded().map(id => stateTopping(present, id))])),
       ),
-      this.describeConflicts(conflicts)
-        .filter(({ isKnown }) => !isKnown || !this.isNew)
-        .map(({ text }) => h("b.conflict", {}, text)),
+      marks,
     );
   }
-}
-
-/**
- * Returns the conflicts that need an override. One override covers the whole order, so it also names those of the items that are not new.
- * There is none while a new item is unchecked: the kitchen then refuses a conflict.
- * @param {Line[]} lines
- * @param {Conflicts} conflicts
- */
-export function listConflicts(lines, conflicts) {
-  const added = lines.filter(line => line.isNew).flatMap(line => line.describeConflicts(conflicts));
-  const needsOverride = added.length > 0 && added.every(({ isKnown }) => isKnown);
-  return needsOverride
-    ? [...new Set(lines.flatMap(line => line.describeConflicts(conflicts)).map(({ text }) => text))]
-    : [];
 }
 
 /** @param {Line[]} lines */

@@ -3,9 +3,10 @@
 /** @import { Fields, Menu } from "./draft.js" */
 
 import { h } from "../dom.js";
-import { describeAsRead, isUnconfirmed } from "../statement.js";
+import { describeStatement, isUnconfirmed } from "../statement.js";
 import { t, translate } from "../text.js";
 import { clock, formatPrice, table } from "../words.js";
+import { listUnknown } from "./coverage.js";
 
 /** The fields that the table of dishes shows, or that have rows of their own. */
 const SUMMARISED = [
@@ -16,7 +17,10 @@ const SUMMARISED = [
   "allergens",
   "allergen_details",
   "allergens_unconfirmed",
+  "free_of",
+  "allergen_law",
   "option_allergen_details",
+  "option_free_of",
   "sizes",
   "options",
 ];
@@ -74,19 +78,38 @@ export function listDetails(menu, ids) {
  * @returns {Fields[]}
  */
 const listChoices = (menu, dish, list) =>
-  Object.entries(dish[list] ?? {}).map(([id, own]) => ({
-    ...menu[list][id],
-    .../** @type {Fields} */ (own),
-    ...(list === "options" && { allergen_details: dish.option_allergen_details?.[id] }),
-  }));
+  Object.entries(dish[list] ?? {}).map(([id, own]) => {
+    const fields = { ...menu[list][id], .../** @type {Fields} */ (own) };
+    if (list === "sizes") return fields;
+    const topping = {
+      ...fields,
+      allergen_details: dish.option_allergen_details?.[id],
+      free_of: dish.option_free_of?.[id],
+    };
+    const isStated = fields.quantity_max !== 0 || fields.allergens?.length > 0;
+    return { ...fields, allergens: isStated ? describeAllergens(topping, dish.allergen_law) : "" };
+  });
+
+/**
+ * Words a list even if it is unconfirmed.
+ * @param {Fields} entry
+ * @param {string} [law]
+ */
+function describeAllergens(entry, law) {
+  const { allergens, allergen_details } = entry;
+  return (
+    describeStatement({ allergens, allergen_details, allergens_unknown: listUnknown(entry, law) }) ||
+    t("menu.undeclared")
+  );
+}
 
 /**
  * @param {Fields} fields
  * @param {string | undefined} currency
  */
-function describeFields({ gates = {}, allergens, allergen_details, ...fields }, currency) {
+function describeFields({ gates = {}, allergens, ...fields }, currency) {
   const all = [
-    ["allergens", describeAsRead({ allergens, allergen_details })],
+    ["allergens", allergens],
     ...Object.entries(fields),
     ...Object.entries(gates).map(([step, gate]) => [`gates.${step}`, translate("gate", gate)]),
   ];
@@ -121,7 +144,7 @@ function formatValue(name, value, currency) {
  */
 function drawDish(menu, id) {
   const { title, kind = "pizza", category, price } = menu.dishes[id];
-  const asRead = describeAsRead(menu.dishes[id]) || t("menu.undeclared");
+  const asRead = describeAllergens(menu.dishes[id]);
   const sized = listChoices(menu, menu.dishes[id], "sizes").sort((a, b) => (a.surcharge ?? 0) - (b.surcharge ?? 0));
   const prices = price && [
     !sized.some(size => !size.surcharge) && formatPrice(price.amount, price.currency),

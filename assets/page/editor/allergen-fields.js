@@ -1,16 +1,16 @@
 // The fields for the allergens of a dish or a topping. Editing them never confirms a dish.
 
+/** @import { Parts } from "./coverage.js" */
 /** @import { Draft, Fields } from "./draft.js" */
 
 import { h } from "../dom.js";
 import { selectInput, textInput, tick } from "../fields.js";
-import { ALLERGENS, isUnconfirmed, joinStatement, splitStatement } from "../statement.js";
+import { ALLERGENS, isUnconfirmed, splitStatement } from "../statement.js";
 import { capital, t, translate } from "../text.js";
+import { listAllergens } from "../words.js";
+import { findLaw, listUnknown, restate, setState, settle } from "./coverage.js";
 
-/**
- * @typedef {ReturnType<typeof splitStatement>} Parts
- * @typedef {(change: (parts: Parts) => void) => void} Edit
- */
+/** @typedef {(change: (parts: Parts) => void) => void} Edit */
 
 const LISTS = /** @type {const} */ (["contained", "possible"]);
 
@@ -21,16 +21,16 @@ const LISTS = /** @type {const} */ (["contained", "possible"]);
  */
 export function drawAllergens(draft, entry) {
   const read = () => /** @type {string[]} */ (entry.allergens ?? []);
+  const law = findLaw(draft.menu);
+  const unknown = listUnknown(entry, law);
   /** @type {Edit} */
   const edit = change => {
-    const parts = splitStatement(entry);
-    change(parts);
-    for (const [name, value] of Object.entries(joinStatement(parts))) draft.set(entry, name, value);
+    for (const [name, value] of Object.entries(restate(entry, law, change))) draft.set(entry, name, value);
   };
   const store = (/** @type {string[]} */ tags) =>
     edit(parts => {
-      for (const tag of read().filter(old => !tags.includes(old))) LISTS.forEach(list => parts[list].delete(tag));
-      for (const tag of tags.filter(added => !read().includes(added))) parts.contained.set(tag, []);
+      for (const tag of read().filter(old => !tags.includes(old))) setState(parts, tag, "unknown");
+      for (const tag of tags.filter(added => !read().includes(added))) setState(parts, tag, "contains");
     });
   const others = textInput(
     read()
@@ -69,6 +69,17 @@ export function drawAllergens(draft, entry) {
     h("legend", {}, t("field.allergens")),
     isUnconfirmed(entry) && h("p.warn", { key: "unconfirmed" }, t("unconfirmed.dish")),
     h("div.ticks", { key: "ticks" }, ALLERGENS.map(box), others),
+    unknown.length > 0 &&
+      h(
+        "p.row.unknown",
+        { key: "unknown" },
+        h("span.warn", {}, t("label.unknown", { names: listAllergens(unknown) })),
+        h(
+          "button",
+          { type: "button", onclick: () => edit(parts => settle(parts, ALLERGENS)) },
+          t("editor.free_of_others"),
+        ),
+      ),
     h(
       "div",
       { key: "details" },
@@ -80,7 +91,7 @@ export function drawAllergens(draft, entry) {
 /**
  * An allergen can be in both lists: a dish with almonds may contain other nuts.
  * @param {string} tag
- * @param {Parts} shown
+ * @param {Omit<Parts, "free">} shown
  * @param {Edit} edit
  */
 function drawDetails(tag, shown, edit) {
@@ -95,7 +106,7 @@ function drawDetails(tag, shown, edit) {
         else if (!parts[list].has(tag)) parts[list].set(tag, wanted === "both" ? [] : kinds);
       }
     });
-  const drawKinds = (/** @type {keyof Parts} */ list) =>
+  const drawKinds = (/** @type {typeof LISTS[number]} */ list) =>
     textInput(shown[list].get(tag)?.join(", "), text => edit(parts => parts[list].set(tag, parseKinds(text))), {
       key: list,
       "aria-label": `${name}: ${t(`editor.kinds_${list}`)}`,

@@ -7,6 +7,7 @@ import { field, numberInput, selectInput, textInput, tick, timeInput } from "../
 import { t } from "../text.js";
 import { formatPrice } from "../words.js";
 import { drawAllergens } from "./allergen-fields.js";
+import { listFree } from "./coverage.js";
 import { drawIngredients, drawName, drawTime, moneyInput, sortEntries } from "./parts.js";
 import { inheritDoubt } from "./statements.js";
 
@@ -100,6 +101,8 @@ export function drawDish(draft, dish) {
  */
 function changeKind(draft, dish, kind) {
   const defaults = structuredClone(draft.base?.defaults ?? {});
+  // A list of traces states nothing about a pizza, and must not become complete for a side.
+  if (listFree(dish).length === 0) dish.free_of = [];
   if (kind === "side") for (const name of [...Object.keys(defaults), "holding_ms", "bake_temp_c"]) delete dish[name];
   else Object.assign(dish, defaults);
   draft.set(dish, "kind", kind === "side" ? kind : undefined);

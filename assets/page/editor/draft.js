@@ -13,7 +13,7 @@ import { toDocument, toDraft } from "./statements.js";
  * @typedef {{ dishes: Record<string, Fields>, sizes: Record<string, Fields>, options: Record<string, Fields> }} Menu
  * @typedef {{ request: (path: string, options?: any) => Promise<Response>, changed: () => void, locateMenu?: (kitchen: string) => string }} Host
  * @typedef {{ file: File, keep: boolean, currency: string, columns: Map<string, string>, headingRow?: string, location?: string,
- *   isFreeFrom?: boolean, corrections?: Map<string, string>, isConfirmed?: boolean }} Upload `columns` has the meanings of headings.
+ *   law?: string, isFreeFrom?: boolean, corrections?: Map<string, string>, isConfirmed?: boolean }} Upload `columns` has the meanings of headings.
  */
 
 const LIMIT_MS = 30_000;
@@ -26,6 +26,8 @@ export class Draft {
   currency = "EUR";
   /** Grows whenever the fields must show the menu afresh. */
   generation = 0;
+  /** Grows with each change of the menu. */
+  edits = 0;
   isEdited = false;
   isBusy = false;
   /** @type {MenuPreview | null} */
@@ -64,7 +66,7 @@ export class Draft {
   }
 
   noteEdit() {
-    Object.assign(this, { isEdited: true, news: "" });
+    Object.assign(this, { isEdited: true, news: "", edits: this.edits + 1 });
     this.host.changed();
   }
 
@@ -133,6 +135,7 @@ export class Draft {
       currency: view.currency ?? this.currency,
       isEdited: Boolean(menu),
       generation: this.generation + 1,
+      edits: this.edits + 1,
     });
   }
 
@@ -185,7 +188,7 @@ export class Draft {
     /** @type {MenuPreview} */
     const preview = await (upload
       ? this.ask(`/v1/menu/import-previews?${query}`, { body: upload.file })
-      : this.ask("/v1/menu/previews", { body: toDocument(this.menu) }));
+      : this.ask("/v1/menu/previews", { body: toDocument(this.menu, /** @type {Menu} */ (this.base?.menu)) }));
     if (upload || !this.base || preview.revision === this.base.revision)
       return void Object.assign(this, { preview, upload });
     /** @type {MenuDocumentView} */
@@ -228,12 +231,13 @@ export class Draft {
 }
 
 /** @param {Upload} upload */
-function buildQuery({ keep, currency, columns, headingRow, location, isFreeFrom, corrections, isConfirmed }) {
+function buildQuery({ keep, currency, columns, headingRow, location, law, isFreeFrom, corrections, isConfirmed }) {
   const answers = {
     keep,
     currency,
     heading_row: headingRow,
     location,
+    law,
     free_from: isFreeFrom,
     confirm_allergens: isConfirmed,
     columns: JSON.stringify(Object.fromEntries([...columns].filter(([, meaning]) => meaning))),

@@ -2,6 +2,7 @@
 
 /** @import { Menu } from "./draft.js" */
 
+import { findLaw, listFree } from "./coverage.js";
 import { limitConfirmations, mergeEdits } from "./statements.js";
 
 /** @param {unknown} value */
@@ -58,7 +59,9 @@ function mergeValues(base, mine, theirs, path, conflicts) {
   if (isObject(mine) && isObject(theirs)) {
     // The list of a dish or a shared topping is merged together with its details.
     const statement =
-      path.length === 2 && (mine.allergens || theirs.allergens) ? mergeEdits(base ?? {}, mine, theirs) : {};
+      path.length === 2 && [mine, theirs].some(side => side.allergens || side.free_of)
+        ? mergeEdits(base ?? {}, mine, theirs)
+        : {};
     const merged = listKeys(mine, theirs)
       .filter(key => !Object.hasOwn(statement, key))
       .map(key => [key, mergeValues(base?.[key], mine[key], theirs[key], [...path, key], conflicts)]);
@@ -71,6 +74,7 @@ function mergeValues(base, mine, theirs, path, conflicts) {
       .filter(tag => !before.includes(tag) || (own.includes(tag) && other.includes(tag)))
       .sort();
   }
+  if (path.at(-1) === "free_of") return (mine ?? []).filter((/** @type {string} */ tag) => theirs?.includes(tag));
   conflicts.push(path);
   return mine;
 }
@@ -83,6 +87,10 @@ function mergeValues(base, mine, theirs, path, conflicts) {
  */
 export function takeDishes(menu, other) {
   const taken = Object.entries(structuredClone(other.dishes)).filter(([id]) => !Object.hasOwn(menu.dishes, id));
+  const otherLaw = findLaw(other);
+  // The new dishes may change the menu's law, and with it the meaning of a topping's list.
+  const law = findLaw(menu);
+  for (const shared of Object.values(menu.options)) shared.free_of = listFree(shared, law);
   for (const [dishId, dish] of taken) {
     for (const list of /** @type {const} */ (["sizes", "options"])) {
       for (const [id, own] of Object.entries(dish[list] ?? {})) {
@@ -94,6 +102,12 @@ export function takeDishes(menu, other) {
         dish[list][id] = Object.fromEntries(
           names.filter(name => !isSame(shared[name] ?? null, valueOf(name))).map(name => [name, valueOf(name)]),
         );
+        if (list === "options") {
+          const free = listFree(whole, otherLaw);
+          shared.free_of ??= free;
+          delete dish.options[id].free_of;
+          if ("allergens" in dish.options[id] || !isSame(free, shared.free_of)) dish.options[id].free_of = free;
+        }
         // A later "may contain" for the shared list must not weaken the dish's own.
         if ("allergens" in dish[list][id]) dish[list][id].allergen_details = valueOf("allergen_details");
       }

@@ -9,6 +9,7 @@ import { t, translate } from "../text.js";
 import { listAllergens, table } from "../words.js";
 import { drawDishes, listDetails } from "./additions.js";
 import { drawColumns } from "./columns.js";
+import { drawLaw } from "./coverage.js";
 import { describeFinding } from "./findings.js";
 import { drawReading, translateList } from "./reading.js";
 
@@ -26,12 +27,14 @@ let previews = 0;
 export function drawPreview(draft, preview, groups) {
   const { errors, warnings, added, removed, changes, more_changes } = preview,
     canSave = errors.length === 0 && added.length + removed.length + changes.length > 0;
+  const { upload } = draft;
   const doubts = [
     ...(draft.conflicts.length > 0 && !draft.upload
       ? [t("editor.conflicts", { names: draft.conflicts.join(", ") })]
       : []),
     ...warnings
       .filter(({ message }) => !message.key.startsWith("warning.unread") || !preview.reading?.entries.length)
+      .filter(({ message }) => message.key !== "warning.law_missing")
       .map(describeFinding),
   ];
   const section = (/** @type {string} */ key, /** @type {number} */ count, /** @type {() => unknown} */ draw) =>
@@ -49,6 +52,9 @@ export function drawPreview(draft, preview, groups) {
     { key: `preview ${keys.get(preview)}`, onsubmit: save, inert: draft.isBusy },
     h("h2", {}, draft.upload ? t("editor.preview_file", { name: draft.upload.file.name }) : t("editor.preview")),
     draft.upload && drawFileOptions(draft, draft.upload, preview),
+    upload &&
+      (upload.law || /** @type {{ needs_law?: boolean } | undefined} */ (preview.reading)?.needs_law) &&
+      drawLaw(upload.law, law => draft.checkFile({ ...upload, law })),
     section("editor.errors", errors.length, () =>
       h(
         "ul.findings.bad",
@@ -153,7 +159,7 @@ function drawChange({ dishes, part, field, before, after }) {
   const show = (/** @type {string} */ value) =>
     !value
       ? "–"
-      : field === "allergens"
+      : field === "allergens" || field.endsWith("free_of")
         ? listAllergens(value.split(", "))
         : field === "allergen_details"
           ? translateList(value)
@@ -161,8 +167,8 @@ function drawChange({ dishes, part, field, before, after }) {
             ? t("editor.reading_open")
             : field.startsWith("gates.")
               ? translate("gate", value)
-              : field === "kind"
-                ? translate("kind", value)
+              : field === "kind" || field === "allergen_law"
+                ? translate(field === "kind" ? "kind" : "law", value)
                 : value;
   return h(
     "tr",

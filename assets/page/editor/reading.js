@@ -97,7 +97,7 @@ function drawEntry(draft, upload, { key, name, allergens, is_unconfirmed }) {
         {
           rows: 1 + Math.floor(text.length / 24),
           "aria-label": `${name}: ${t("field.allergens")}`,
-          placeholder: t("menu.undeclared"),
+          placeholder: t("grid.unknown"),
           onchange,
           onkeydown,
         },
@@ -117,7 +117,9 @@ export const translateList = cell =>
     : cell.replace(/\([^)]*\)|other: [^,;]*|may contain|\w+/g, part =>
         part === "may contain"
           ? t("editor.reading_traces")
-          : ALLERGENS.includes(part)
-            ? translate("allergen", part)
-            : part,
+          : part === "unknown"
+            ? t("editor.reading_unknown")
+            : ALLERGENS.includes(part)
+              ? translate("allergen", part)
+              : part,
       );

@@ -1,11 +1,12 @@
 // Keeps the details and the confirmation of allergens right while a menu is edited, copied or merged. Nothing here confirms a dish.
 //
-// The API has a topping's details in each dish's `option_allergen_details`. A draft has them as the topping's `allergen_details`, so that
-// dishes share them like its other fields.
+// The API has a topping's details in each dish's `option_allergen_details` and `option_free_of`. A draft has them as the topping's
+// `allergen_details` and `free_of`, so that dishes share them like its other fields.
 
 /** @import { Fields, Menu } from "./draft.js" */
 
 import {
+  ALLERGENS,
   ASK_STAFF,
   describeAsRead,
   isUnconfirmed,
@@ -13,6 +14,7 @@ import {
   mergeStatements,
   splitStatement,
 } from "../statement.js";
+import { findCommonest, findLaw, listFree, readState, splitEntry } from "./coverage.js";
 
 /**
  * Returns a copy of a menu from the API, in the form of a draft.
@@ -21,6 +23,7 @@ import {
 export function toDraft(document) {
   const menu = /** @type {Menu} */ (structuredClone(document));
   const dishes = Object.values(menu.dishes);
+  const law = findLaw(menu);
   for (const [id, shared] of Object.entries(menu.options)) {
     const uses = dishes
       .filter(dish => Object.hasOwn(dish.options ?? {}, id))
@@ -30,9 +33,11 @@ export function toDraft(document) {
     if (usual !== "null") shared.allergen_details = JSON.parse(usual);
     for (const { own, details } of uses)
       if ("allergens" in own || details !== usual) own.allergen_details = JSON.parse(details);
+    shareFree(menu, id, law);
   }
   for (const dish of dishes) {
     delete dish.option_allergen_details;
+    delete dish.option_free_of;
     if (dish.allergens?.includes(ASK_STAFF))
       Object.assign(dish, joinStatement(splitStatement(dish)), { allergens_unconfirmed: true });
   }
@@ -40,19 +45,67 @@ export function toDraft(document) {
 }
 
 /**
- * The reverse of `toDraft`.
- * @param {Menu} draft
+ * Moves a topping's `free_of` from the dishes to the topping. If one of the dishes has only a list, the shared one follows the law too.
+ * @param {Menu} menu
+ * @param {string} id
+ * @param {string | undefined} law
  */
-export function toDocument(draft) {
+function shareFree(menu, id, law) {
+  const shared = menu.options[id];
+  const uses = Object.values(menu.dishes)
+    .filter(dish => Object.hasOwn(dish.options ?? {}, id))
+    .map(dish => {
+      const stored = readStoredTopping(menu, dish, id);
+      return { own: dish.options[id], stored, free: listFree(stored, dish.allergen_law) };
+    });
+  const sharing = uses.filter(({ own }) => !("allergens" in own));
+  const usual = findCommonest(sharing.map(({ free }) => JSON.stringify(free))) ?? "[]";
+  const isImplied = usual === JSON.stringify(listFree(shared, law)) && sharing.some(({ stored }) => !stored.free_of);
+  if (!isImplied) shared.free_of = JSON.parse(usual);
+  for (const { own, free } of uses) if ("allergens" in own || JSON.stringify(free) !== usual) own.free_of = free;
+}
+
+/**
+ * @param {Menu} document A menu from the API.
+ * @param {Fields} dish
+ * @param {string} id
+ * @returns {Fields}
+ */
+const readStoredTopping = (document, dish, id) => ({
+  ...document.options[id],
+  ...dish.options[id],
+  free_of: dish.option_free_of?.[id],
+});
+
+/**
+ * The reverse of `toDraft`. The server reads a new list without `free_of` as complete, so only an unchanged statement may lack that field.
+ * @param {Menu} draft
+ * @param {Menu} base The menu from the API on which the draft is based.
+ */
+export function toDocument(draft, base) {
   const menu = structuredClone(draft);
-  for (const dish of Object.values(menu.dishes)) {
+  const law = findLaw(draft);
+  for (const [id, dish] of Object.entries(menu.dishes)) {
+    const old = base.dishes[id];
+    if (!old) dish.free_of = listFree(dish, law);
     for (const topping of listToppings(draft, dish)) {
       const details = selectAllergens(topping, tag => topping.allergens?.includes(tag)).allergen_details;
       if (details) dish.option_allergen_details = { ...dish.option_allergen_details, [topping.id]: details };
-      delete dish.options[topping.id].allergen_details;
+      const free = listFree(topping, law);
+      const stored = old?.options?.[topping.id] && readStoredTopping(base, old, topping.id);
+      const isImplied =
+        stored &&
+        !stored.free_of &&
+        String(stored.allergens ?? "") === String(topping.allergens ?? "") &&
+        String(listFree(stored, dish.allergen_law)) === String(free);
+      if (!isImplied) dish.option_free_of = { ...dish.option_free_of, [topping.id]: free };
     }
   }
-  for (const shared of Object.values(menu.options)) delete shared.allergen_details;
+  const toppings = [menu, ...Object.values(menu.dishes)].flatMap(owner => Object.values(owner.options ?? {}));
+  for (const topping of toppings) {
+    delete topping.allergen_details;
+    delete topping.free_of;
+  }
   return menu;
 }
 
@@ -73,7 +126,7 @@ export const listToppings = (menu, dish) =>
  * @param {Fields} dish
  */
 export const summarizeAllergens = (menu, dish) =>
-  JSON.stringify([dish, ...listToppings(menu, dish)].map(entry => [entry.id, describeAsRead(entry)]));
+  JSON.stringify([dish, ...listToppings(menu, dish)].map(entry => [entry.id, describeAsRead(entry), listFree(entry)]));
 
 /**
  * Call this before dishes take a shared topping. If only unconfirmed dishes have it, nobody has checked it, so the takers become unconfirmed.
@@ -99,7 +152,13 @@ export function mergeEdits(base, mine, theirs) {
     return changed.length > 0 ? changed : [before];
   });
   const { allergens, allergen_details } = mergeStatements(kept);
-  return { allergens, allergen_details };
+  const isFree = (/** @type {string} */ tag) => {
+    const [before, ...sides] = [base, mine, theirs].map(side => readState(splitEntry(side), tag));
+    const changed = sides.filter(state => state !== before);
+    return (changed.length > 0 ? changed : [before]).every(state => state === "free");
+  };
+  const isImplied = [mine, theirs].every(side => !side.free_of);
+  return { allergens, allergen_details, free_of: isImplied ? undefined : ALLERGENS.filter(isFree).sort() };
 }
 
 /**
@@ -126,14 +185,4 @@ function selectAllergens(entry, isKept) {
   const parts = splitStatement(entry);
   for (const kinds of Object.values(parts)) for (const tag of kinds.keys()) if (!isKept(tag)) kinds.delete(tag);
   return joinStatement(parts);
-}
-
-/**
- * @param {string[]} values
- * @returns {string | undefined}
- */
-function findCommonest(values) {
-  const counts = new Map();
-  for (const value of values) counts.set(value, 1 + (counts.get(value) ?? 0));
-  return [...counts].sort(([, a], [, b]) => b - a)[0]?.[0];
 }

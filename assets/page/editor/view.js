@@ -1,4 +1,4 @@
-// The menu editor: a list of dishes, toppings or sizes, and the form for one of them. Kitchens and head office both use it.
+// The menu editor: a list of dishes, toppings or sizes, and the form for one of them, or the grid of allergens. Kitchens and head office both use it.
 
 /** @import { Fields, Host, Menu } from "./draft.js" */
 
@@ -7,12 +7,13 @@ import { field, textInput } from "../fields.js";
 import { t } from "../text.js";
 import { compareNames, formatPrice, matches } from "../words.js";
 import { drawChoice, offerEverywhere } from "./choice.js";
+import { findLaw, restate } from "./coverage.js";
 import { drawDish } from "./dish.js";
 import { Draft } from "./draft.js";
+import { Grid, needsReview } from "./grid.js";
 import { sortEntries } from "./parts.js";
 import { drawPreview } from "./preview.js";
 import { inheritDoubt } from "./statements.js";
-import { drawUnconfirmed } from "./unconfirmed.js";
 
 /** @typedef {{ id: string, name: string }} Kitchen */
 
@@ -37,6 +38,9 @@ class Editor {
   list = "dishes";
   chosen = "";
   search = "";
+  /** @type {Grid | null} It replaces the list and the form. */
+  grid = null;
+  review = { edits: -1, isNeeded: false };
   drawnAt = -Infinity;
   /** The order of the list is kept while a name is typed, so that the entry does not jump. */
   order = { key: "", ids: /** @type {string[]} */ ([]) };
@@ -54,6 +58,10 @@ class Editor {
     const { draft } = this,
       isReopened = performance.now() - this.drawnAt > REOPENED_MS;
     this.drawnAt = performance.now();
+    if (location.hash === "#menu/allergens") {
+      this.grid = new Grid(draft);
+      location.replace("#menu");
+    }
     if (isReopened && !draft.isEdited && !draft.preview) queueMicrotask(draft.load);
     return [
       h(
@@ -75,30 +83,29 @@ class Editor {
 
   /**
    * Shows another entry or list, unless the present form has an invalid field.
-   * @param {Partial<Pick<Editor, "list" | "chosen" | "search">>} change
-   * @param {boolean} [scrolls] True if the form may be out of view.
+   * @param {Partial<Pick<Editor, "list" | "chosen" | "search" | "grid">>} change
    */
-  show(change, scrolls = innerWidth < 800) {
+  show(change) {
     if (!isFormValid()) return;
     Object.assign(this, change);
     this.draft.host.changed();
-    if (change.chosen && scrolls)
+    if (change.chosen && innerWidth < 800)
       setTimeout(() => document.querySelector(".entry")?.scrollIntoView({ block: "end" }), 200);
   }
 
   drawEditor() {
-    const { draft, list } = this,
-      entries = draft.menu[list],
-      ids = this.listIds(),
-      chosen = Object.hasOwn(entries, this.chosen) ? this.chosen : ids[0];
+    const { draft, list, grid } = this;
+    if (!grid && this.review.edits !== draft.edits)
+      this.review = { edits: draft.edits, isNeeded: needsReview(draft.menu) };
+    const showGrid = () => this.show({ grid: grid ?? new Grid(draft) });
     const tab = (/** @type {keyof Menu} */ name) =>
       h(
         "button",
         {
           key: name,
           name,
-          "aria-pressed": String(name === list),
-          onclick: () => this.show({ list: name, chosen: "", search: "" }),
+          "aria-pressed": String(name === list && !grid),
+          onclick: () => this.show({ list: name, chosen: "", search: "", grid: null }),
         },
         `${t(name === "dishes" ? "editor.dishes" : `field.${name}`)} (${Object.keys(draft.menu[name]).length})`,
       );
@@ -106,49 +113,74 @@ class Editor {
       "div",
       { key: "editor", inert: draft.isBusy },
       h("h2.unseen", {}, t("view.menu")),
-      h("div.row.tools", {}, h("div.tabs", {}, LISTS.map(tab)), this.drawFileTools()),
-      drawUnconfirmed(
-        draft,
-        id => this.show({ list: "dishes", chosen: id }, true),
-        () => isFormValid() && draft.check(),
-      ),
       h(
-        "div.columns",
-        { key: "columns" },
-        this.drawList(ids, chosen),
-        chosen
-          ? h(
-              "form.panel.entry",
-              {
-                key: `${draft.generation} ${list} ${chosen}`,
-                onsubmit: (/** @type {Event} */ event) => event.preventDefault(),
-              },
-              list === "dishes" ? drawDish(draft, entries[chosen]) : drawChoice(draft, list, chosen),
-              h(
-                "p.row",
-                { key: "remove" },
-                list === "dishes" &&
-                  h(
-                    "button",
-                    {
-                      type: "button",
-                      onclick: () => this.add(t("editor.copy_of", { name: entries[chosen].title }), entries[chosen]),
-                    },
-                    t("editor.copy"),
-                  ),
-                h("button.bad", { type: "button", onclick: () => this.remove(chosen) }, t("action.remove")),
-              ),
-            )
-          : h("p.panel.soft", { key: "empty" }, t(`editor.no_${list}`)),
+        "div.row.tools",
+        {},
+        h(
+          "div.tabs",
+          {},
+          LISTS.map(tab),
+          h(
+            "button",
+            { name: "allergens", "aria-pressed": String(Boolean(grid)), onclick: showGrid },
+            t("field.allergens"),
+          ),
+        ),
+        this.drawFileTools(),
       ),
+      !grid &&
+        this.review.isNeeded &&
+        h(
+          "p.card.row.review",
+          { key: "review", "data-tone": "warn" },
+          t("grid.review"),
+          h("button", { onclick: showGrid }, t("checklist.allergens")),
+        ),
+      grid?.draw() ?? this.drawColumns(),
       draft.isEdited &&
         h(
           "div.actions",
           { key: "actions" },
-          h("b", {}, t("editor.unsaved")),
+          h("b", { class: draft.fault && "bad" }, draft.fault || t("editor.unsaved")),
           h("button.main", { name: "check", onclick: () => isFormValid() && draft.check() }, t("editor.check")),
           h("button", { onclick: draft.load }, t("editor.discard")),
         ),
+    );
+  }
+
+  drawColumns() {
+    const { draft, list } = this,
+      entries = draft.menu[list],
+      ids = this.listIds(),
+      chosen = Object.hasOwn(entries, this.chosen) ? this.chosen : ids[0];
+    return h(
+      "div.columns",
+      { key: "columns" },
+      this.drawList(ids, chosen),
+      chosen
+        ? h(
+            "form.panel.entry",
+            {
+              key: `${draft.generation} ${list} ${chosen}`,
+              onsubmit: (/** @type {Event} */ event) => event.preventDefault(),
+            },
+            list === "dishes" ? drawDish(draft, entries[chosen]) : drawChoice(draft, list, chosen),
+            h(
+              "p.row",
+              { key: "remove" },
+              list === "dishes" &&
+                h(
+                  "button",
+                  {
+                    type: "button",
+                    onclick: () => this.add(t("editor.copy_of", { name: entries[chosen].title }), entries[chosen]),
+                  },
+                  t("editor.copy"),
+                ),
+              h("button.bad", { type: "button", onclick: () => this.remove(chosen) }, t("action.remove")),
+            ),
+          )
+        : h("p.panel.soft", { key: "empty" }, t(`editor.no_${list}`)),
     );
   }
 
@@ -318,7 +350,9 @@ class Editor {
       original ??
       (list === "dishes" ? { ...draft.base?.defaults, sizes: listUsual("sizes"), options: listUsual("options") } : {});
     if (!original) for (const id of Object.keys(start.options ?? {})) inheritDoubt(draft.menu, id, [start]);
-    this.chosen = draft.add(list, { ...structuredClone(start), title });
+    const law = findLaw(draft.menu);
+    const statement = list === "dishes" && { allergen_law: law, ...restate(start, law) };
+    this.chosen = draft.add(list, { ...structuredClone(start), ...statement, title });
     if (list !== "dishes") offerEverywhere(draft, list, this.chosen);
     draft.redraw();
     return true;

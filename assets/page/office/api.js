@@ -29,15 +29,17 @@ export const read = async path => (await ask(path)).json;
  * @param {string} method
  * @param {string} path
  * @param {object} body
+ * @param {string} [actor]
  * @returns {Promise<{ json?: T, fault: string }>}
  */
-export async function send(method, path, body) {
+export async function send(method, path, body, actor) {
   try {
-    return { ...(await ask(path, { method, body, limitMs: 15_000 })), fault: "" };
+    return { ...(await ask(path, { method, body, actor, limitMs: 15_000 })), fault: "" };
   } catch (error) {
     const { problem } = /** @type {{ problem?: { type: string, status: number, detail: string } }} */ (error);
     if (!problem) return { fault: explainFailure(error) };
-    return { fault: problem.status === 409 ? problem.detail : describeProblem(problem) };
+    const needsDetail = problem.status === 409 && !problem.type.endsWith(":allergen-conflict");
+    return { fault: needsDetail ? problem.detail : describeProblem(problem) };
   } finally {
     page.reload();
   }

@@ -1,12 +1,14 @@
 // The platform orders that the backend has refused, each whole, with its question and the buttons to retry or remove it.
 
 /** @import { EscalationView, RefusedImportView, RefusedOrder } from "backend-api" */
+/** @import { Conflict } from "../allergy.js" */
 
+import { describeConflicts, drawOverride, readConsent } from "../allergy.js";
 import { h } from "../dom.js";
 import { capital, t } from "../text.js";
 import { drawBand } from "../ticket.js";
 import { formatTime } from "../words.js";
-import { page, read, readForm, readIfAllowed, send } from "./api.js";
+import { page, read, readIfAllowed, send } from "./api.js";
 import { drawQuestion } from "./import-groups.js";
 import { drawMessage, nameGuest } from "./import-ticket.js";
 
@@ -14,7 +16,7 @@ const SHOWN_MAX = 20;
 /** A platform can replace its message, and another card's answer can settle the question. */
 const CONTENT_KEEP_MS = 10_000;
 
-/** @type {Map<string, RefusedOrder & { readAt: number }>} */
+/** @type {Map<string, RefusedOrder & { conflicts?: Conflict[] | null, readAt: number }>} */
 const contents = new Map();
 /** @type {Map<string, string>} */
 const faults = new Map();
@@ -44,12 +46,14 @@ export async function loadImports() {
  * @param {string} id
  * @param {string} method
  * @param {string} path
- * @param {object} body
+ * @param {{ actor?: string }} fields
  */
-async function settle(id, method, path, body) {
+async function settle(id, method, path, { actor, ...body }) {
   Object.assign(chosen, { removing: "", busy: id });
   page.redraw();
-  faults.set(id, (await send(method, path, body)).fault);
+  faults.set(id, (await send(method, path, body, actor)).fault);
+  // A refused retry may have found other conflicts.
+  Object.assign(contents.get(id) ?? {}, { readAt: 0 });
   chosen.busy = "";
   if (faults.get(id) || (await listImports()).length > 0) return;
   /** @type {{ items: EscalationView[] }} */
@@ -74,7 +78,8 @@ function drawImport({ id, platform, reference, reason, refused_at }) {
   const content = contents.get(id);
   const path = `/v1/refused-imports/${id}`;
   const isRemoving = chosen.removing === id;
-  const hasQuestion = content?.unknown_group || content?.allergen_conflicts;
+  const conflicts = content?.conflicts ?? [];
+  const hasQuestion = content?.unknown_group || conflicts.length > 0;
   const button = (/** @type {string} */ name, /** @type {() => unknown} */ onclick, kind = "") =>
     h("button", { key: name, class: kind, disabled: chosen.busy === id, onclick }, t(name));
   const choose = (/** @type {string} */ removing) => () => {
@@ -98,8 +103,8 @@ function drawImport({ id, platform, reference, reason, refused_at }) {
     content && [drawBand(content.avoid_allergens ?? []), drawMessage(content.payload)],
     content?.unknown_group
       ? drawQuestion({ platform, name: content.unknown_group }, act("POST", "/retry"))
-      : h("p.bad", {}, content?.allergen_conflicts ? t("refused_import.conflict", content) : reason),
-    content?.allergen_conflicts && drawAcceptance(reason, act("POST", "/retry", { accept_allergen_conflicts: true })),
+      : h("p.bad", {}, conflicts.length > 0 ? t("refused_import.conflict") : reason),
+    conflicts.length > 0 && drawAcceptance(conflicts, consent => act("POST", "/retry", consent)()),
     faults.get(id) && h("p.bad", { role: "alert" }, t("refused_import.failed", { reason: faults.get(id) })),
     isRemoving && h("p", {}, t("refused_import.remove_note")),
     h(
@@ -116,16 +121,21 @@ function drawImport({ id, platform, reference, reason, refused_at }) {
 }
 
 /**
- * @param {string} reason Other conflicts get a new form, whose box is not ticked.
- * @param {() => unknown} accept
+ * @param {Conflict[]} conflicts
+ * @param {(consent: object) => unknown} accept
  */
-const drawAcceptance = (reason, accept) =>
-  h(
-    "form.row.acceptance",
-    { key: reason, onsubmit: (/** @type {SubmitEvent} */ event) => readForm(event)("told") && accept() },
-    h("label", {}, h("input", { type: "checkbox", name: "told", required: true }), " ", t("allergy.override")),
-    h("button.danger", { type: "submit" }, t("refused_import.accept")),
+function drawAcceptance(conflicts, accept) {
+  const onsubmit = (/** @type {SubmitEvent} */ event) => {
+    event.preventDefault();
+    accept(readConsent(/** @type {HTMLFormElement} */ (event.target), conflicts));
+  };
+  return h(
+    "form.acceptance",
+    { key: "acceptance", onsubmit },
+    drawOverride(describeConflicts({ items: [] }, conflicts)),
+    h("button.danger", { key: "accept", type: "submit" }, t("refused_import.accept")),
   );
+}
 
 /**
  * The backend's other escalations must stay until a person has seen them.

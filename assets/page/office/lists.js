@@ -4,8 +4,9 @@
 
 import { describeAllergy } from "../allergy.js";
 import { h } from "../dom.js";
+import { listItems } from "../items.js";
 import { formatHour, t, translate } from "../text.js";
-import { drawAllergy, drawNote } from "../ticket.js";
+import { drawAllergy, drawDishBands, drawNotes } from "../ticket.js";
 import { formatTime, listAllergens, nameOrder, table, tone } from "../words.js";
 import { send } from "./api.js";
 
@@ -129,7 +130,7 @@ function drawOrder(order, titles) {
 }
 
 /**
- * Returns an order's allergy and its note.
+ * Returns an order's allergy and its notes.
  * @param {OrderView} order
  * @param {string[]} dishes The title of each item.
  */
@@ -139,7 +140,8 @@ function drawWarnings(order, dishes) {
     "span.ticket-body",
     {},
     drawAllergy(describeAllergy(titled)),
-    order.note && drawNote("ticket.order_note", order.note),
+    drawDishBands(listItems(titled)),
+    drawNotes(describeAllergy(titled)),
     order.requested_allergens &&
       h("b.conflict", {}, t("office.allergy_undelivered", { allergens: listAllergens(order.requested_allergens) })),
   );

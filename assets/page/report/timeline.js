@@ -1,10 +1,14 @@
 // The dialog with an order's timeline. It shows the failures first, because they are why most people open it.
 
 /** @import { OrderTimeline, TimelineEntry } from "kitchen-api" */
+/** @import { Order } from "../allergy.js" */
 
+import { describeAllergy } from "../allergy.js";
 import { h, patch } from "../dom.js";
+import { listItems } from "../items.js";
 import { drawPhoto } from "../photos.js";
 import { capital, formatInZone, t, translate } from "../text.js";
+import { drawAllergy, drawDishBands, drawNotes } from "../ticket.js";
 import { formatTime } from "../words.js";
 import { formatDuration, say } from "./format.js";
 import { Reading } from "./reading.js";
@@ -15,8 +19,12 @@ const PHOTOS_MAX = 12;
 const SECOND = { timeStyle: "medium", hourCycle: "h23" };
 
 const dialog = /** @type {HTMLDialogElement} */ (document.getElementById("timeline"));
+const findLifetime = (/** @type {string} */ status) =>
+  ["ACCEPTED", "IN_PROGRESS", "READY"].includes(status) ? 2_000 : Infinity;
 /** @type {Reading<OrderTimeline>} */
-const reading = new Reading(({ status }) => (["ACCEPTED", "IN_PROGRESS", "READY"].includes(status) ? 2_000 : Infinity));
+const reading = new Reading(timeline => findLifetime(timeline.status));
+/** @type {Reading<Order>} */
+const orderReading = new Reading(order => findLifetime(order.status));
 let timer = 0;
 
 /**
@@ -24,8 +32,10 @@ let timer = 0;
  * @param {string} name The order as staff know it.
  */
 export function openTimeline(id, name) {
-  const draw = () => patch(dialog, drawContent(name, reading.get(`/v1/orders/${encodeURIComponent(id)}/timeline`)));
+  const path = `/v1/orders/${encodeURIComponent(id)}`;
+  const draw = () => patch(dialog, drawContent(name, reading.get(`${path}/timeline`), orderReading.get(path)));
   reading.forget();
+  orderReading.forget();
   clearInterval(timer);
   draw();
   dialog.showModal();
@@ -35,8 +45,9 @@ export function openTimeline(id, name) {
 /**
  * @param {string} name
  * @param {OrderTimeline | null} timeline
+ * @param {Order | null} order
  */
-const drawContent = (name, timeline) => [
+const drawContent = (name, timeline, order) => [
   h(
     "div.row",
     { key: "head" },
@@ -47,10 +58,27 @@ const drawContent = (name, timeline) => [
   h(
     "div.scroll",
     { key: "body", tabindex: 0 },
-    reading.fault && h("p.bad", { role: "alert" }, reading.fault),
+    (reading.fault || orderReading.fault) && h("p.bad", { role: "alert" }, reading.fault || orderReading.fault),
+    order && drawGuestAllergy(order),
     timeline ? drawEntries(timeline) : !reading.fault && h("p.soft", {}, t("page.loading")),
   ),
 ];
+
+/**
+ * Returns the guest's allergy. The entries have each decision about it.
+ * @param {Order} order
+ */
+function drawGuestAllergy(order) {
+  if (!order.allergy) return false;
+  const allergy = describeAllergy(order);
+  return h(
+    "section.timeline-allergy",
+    { key: "allergy" },
+    drawAllergy({ ...allergy, acceptances: [] }),
+    drawDishBands(listItems(order)),
+    drawNotes(allergy),
+  );
+}
 
 /** @param {OrderTimeline} timeline */
 function drawEntries({ items, is_complete }) {

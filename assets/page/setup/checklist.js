@@ -10,7 +10,7 @@ import { t } from "../text.js";
 /** @type {Record<string, string>} */
 const PLACES = {
   menu: "menu",
-  allergens: "menu",
+  allergens: "menu/allergens",
   devices: "people",
   hours: "setup",
   people: "people",

@@ -11,7 +11,7 @@ import { h, patch } from "../dom.js";
 import { isStopped } from "../headline.js";
 import { listItems, toDish } from "../items.js";
 import { t, translate } from "../text.js";
-import { drawAllergy, drawNote, drawWishes } from "../ticket.js";
+import { drawAllergy, drawNotes, drawWishes } from "../ticket.js";
 import { formatTime, nameOrder, tone } from "../words.js";
 
 const dialog = /** @type {HTMLDialogElement} */ (document.getElementById("order"));
@@ -67,7 +67,7 @@ function drawOrder(order) {
       { key: "items" },
       listItems(order).map((item, n) => drawItem(item, n, order)),
     ),
-    order.note && drawNote("ticket.order_note", order.note),
+    drawNotes(describeAllergy(order)),
     h(
       "div.row",
       { key: "buttons" },

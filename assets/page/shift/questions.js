@@ -4,25 +4,26 @@
 /** @import { Order } from "../data.js" */
 
 import { may } from "../access.js";
-import { decide, nameDecision } from "../actions.js";
+import { decide, drawSubject, nameDecision } from "../actions.js";
 import { drawAddendumButton } from "../allergy-actions.js";
 import { data } from "../data.js";
 import { h } from "../dom.js";
 import { isLost, isOld } from "../headline.js";
+import { drawPizzaLabelButton } from "../labels.js";
 import { lazy } from "../lazy.js";
 import { aboutArticle } from "../menu.js";
 import { drawRecipientsButton } from "../recipients.js";
-import { left } from "../store.js";
+import { findOrder, left } from "../store.js";
 import { sayMessage, t } from "../text.js";
-import { drawTicket } from "../ticket.js";
 import { clock, formatTime } from "../words.js";
 import { drawHoldButton } from "./controls.js";
-import { toTicket } from "./ticket-data.js";
 
 const drawPhoto = lazy(async () => (await import("../photos.js")).drawPhoto);
 
 /** The kinds of questions that stop a hand-out. Such a question takes the place of its order's ticket. */
-const BLOCKING = ["holding_limit", "allergy_conflict"];
+const BLOCKING = ["holding_limit", "allergy_conflict", "allergy_unread"];
+/** A guest may be about to eat, and a pizza in a cook's hands is cooling down. */
+const URGENT = ["allergen_served", "pizza_taken_out"];
 
 /** @param {Order} order */
 export const isBlocked = order =>
@@ -33,10 +34,11 @@ export const findHoldingQuestion = order =>
   data.incidents?.find(({ kind, order: id }) => kind === "holding_limit" && id === order.id);
 
 /**
- * A pizza in a cook's hands is cooling down, and a blocked device may leave others in the oven.
+ * A blocked device may leave pizzas in the oven.
  * @param {IncidentView} incident
  */
-const rank = incident => (incident.kind === "pizza_taken_out" ? 0 : incident.blocks_device ? 1 : 2);
+const rank = ({ kind, blocks_device }) =>
+  URGENT.includes(kind) ? URGENT.indexOf(kind) : URGENT.length + Number(!blocks_device);
 
 /** A copied configuration duplicates many devices at once, so only one such question is shown. */
 export function drawQuestions() {
@@ -48,9 +50,10 @@ export function drawQuestions() {
     .map(drawQuestion);
 }
 
-/** @param {IncidentView} incident */
+/** @param {IncidentView & { words?: string[] }} incident */
 function drawQuestion(incident) {
   const { id, kind, message, ingredient, decides_itself_in_ms: leftMs } = incident;
+  const order = BLOCKING.includes(kind) && findOrder(incident.order);
   const drawDecision = (/** @type {string} */ decision) =>
     h(
       "button",
@@ -68,7 +71,8 @@ function drawQuestion(incident) {
     incident.photo && h("div.evidence", { key: "photo" }, drawPhoto(incident.photo.path)),
     h("p.text", { role: "alert" }, sayMessage(message, isOld() || isLost())),
     message.values.words && h("p.said", { key: "said" }, t("headline.said", { ...message.values, variant: "" })),
-    drawBlockedOrder(incident),
+    incident.words?.map(text => h("q.guest-words", {}, text)),
+    h("div", { key: "subject" }, drawSubject(incident), order && drawAddendumButton(order)),
     h(
       "div.row",
       { key: "buttons" },
@@ -77,20 +81,15 @@ function drawQuestion(incident) {
         !incident.device &&
         h("button.main", { key: "stock", onclick: () => aboutArticle("ingredient", ingredient) }, t("todo.stock")),
       kind === "allergen_added" && drawRecipientsButton(incident.recipes ?? []),
+      kind === "pizza_taken_out" && drawPizzaLabelButton(incident.pizza),
       incident.decisions.map(drawDecision),
       h(
         "small.soft",
         {},
-        typeof leftMs !== "number" || kind === "allergy_conflict"
+        typeof leftMs !== "number" || kind.startsWith("allerg")
           ? t("todo.since", { time: formatTime(incident.raised_at) })
           : t("todo.automatic", { time: clock(left(leftMs, "incidents")) }),
       ),
     ),
   );
-}
-
-/** @param {IncidentView} incident */
-function drawBlockedOrder({ kind, order: id }) {
-  const order = BLOCKING.includes(kind) && [data.handout, data.open, data.later].flat().find(known => known?.id === id);
-  return order && h("div", { key: "order" }, drawTicket(toTicket(order)), drawAddendumButton(order));
 }

@@ -7,15 +7,17 @@ import { describeRider, riders } from "../belt.js";
 import { data } from "../data.js";
 import { h } from "../dom.js";
 import { findPrecaution, needsHands } from "../headline.js";
+import { drawPizzaLabelButton } from "../labels.js";
 import { describeSlot, isInUse, readLane } from "../line.js";
-import { ahead, idPizzas, nameDish } from "../store.js";
+import { ahead, idPizzas } from "../store.js";
 import { t } from "../text.js";
-import { clock, nameBriefly } from "../words.js";
+import { clock } from "../words.js";
 import { drawHoldButton } from "./controls.js";
+import { drawPizzaTicket } from "./ticket-data.js";
 
 /**
- * `shown` has the colour, the time and the instruction. `what` names the dish and the order.
- * @typedef {{ key: string, name: string, what?: string, dueInMs: number, offersHold?: boolean, shown: unknown[] }} Step
+ * `shown` has the colour, the time and the instruction.
+ * @typedef {{ key: string, name: string, pizza?: string, dueInMs: number, offersHold?: boolean, shown: unknown[] }} Step
  */
 
 /** A pizza without a timer is the most urgent, because it may be done already. */
@@ -43,22 +45,16 @@ export function listSteps() {
 }
 
 export const drawSteps = () =>
-  (needsHands() ? listSteps() : listHeldPizzas()).map(({ key, name, what, offersHold, shown: [level, time, text] }) =>
+  (needsHands() ? listSteps() : listHeldPizzas()).map(({ key, name, pizza, offersHold, shown: [level, time, text] }) =>
     h(
       "article.card.step",
       { key, class: level, "data-tone": "bad" },
       h("h3", {}, name),
-      what && h("b", {}, what),
       offersHold ? drawHoldButton("todo.hold") : h("span.count", {}, time),
       text,
+      pizza && [drawPizzaTicket(pizza), drawPizzaLabelButton(pizza)],
     ),
   );
-
-/** @param {PizzaView | undefined} pizza */
-function namePizza(pizza) {
-  const order = data.open?.find(({ id }) => id === pizza?.order);
-  return pizza && [nameDish(pizza.recipe), order && nameBriefly(order)].filter(Boolean).join(", ");
-}
 
 /**
  * @param {DeviceView} oven
@@ -72,7 +68,7 @@ const listSlotSteps = (oven, pizzas) =>
     return {
       key: `${oven.id}/${lane.lane}`,
       name,
-      what: namePizza(pizza),
+      pizza: pizza?.id,
       dueInMs: pizza?.baked_in_ms === undefined ? AT_ONCE : ahead(pizza, pizza.baked_in_ms),
       shown:
         pizza?.state === "DISCARDED"
@@ -90,9 +86,9 @@ const listSlotSteps = (oven, pizzas) =>
 function listBeltSteps(oven, pizzas) {
   const [first] = riders(oven, pizzas),
     shown = first ? describeRider(first) : ["bad act", t("line.look"), t("line.no_timer")];
-  const what = namePizza(pizzas.get(oven.lanes.find(({ lane }) => lane === first?.key)?.content ?? ""));
+  const pizza = pizzas.get(oven.lanes.find(({ lane }) => lane === first?.key)?.content ?? "")?.id;
   return oven.lanes.some(isInUse)
-    ? [{ key: oven.id, name: oven.id, what, dueInMs: first?.arrives ?? AT_ONCE, shown }]
+    ? [{ key: oven.id, name: oven.id, pizza, dueInMs: first?.arrives ?? AT_ONCE, shown }]
     : [];
 }
 

@@ -1,16 +1,18 @@
-// Turns an order into the data of its ticket.
+// Turns an order, or one of its pizzas, into a ticket.
 
-/** @import { Order } from "../data.js" */
+/** @import { Order } from "../allergy.js" */
 
 import { describeAllergy } from "../allergy.js";
+import { h } from "../dom.js";
 import { listItems, toDish } from "../items.js";
-import { nameOrder } from "../words.js";
+import { findOrderOfPizza } from "../store.js";
+import { drawTicket } from "../ticket.js";
+import { nameBriefly, nameOrder } from "../words.js";
 
 /** @param {Order} order */
 export const toTicket = order => ({
   number: nameOrder(order),
-  dishes: listItems(order).map(toDish),
-  note: order.note,
+  dishes: listItems(order).map(item => toDish({ ...item, relevant: order.allergy?.avoid ?? [] })),
   ...describeAllergy(order),
 });
 
@@ -20,5 +22,31 @@ export const toTicket = order => ({
  */
 export function toOpenTicket(order) {
   const ticket = toTicket(order);
-  return { ...ticket, dishes: ticket.dishes.map(dish => ({ ...dish, allergens: [], allergen_details: {} })) };
+  const hidden = { allergens: [], allergen_details: {}, allergens_unknown: [] };
+  return { ...ticket, dishes: ticket.dishes.map(dish => ({ ...dish, ...hidden })) };
+}
+
+/**
+ * Returns the ticket of one pizza, or nothing until its order has been read. A pizza that has left its order has no dish.
+ * @param {string} id
+ * @param {Order | undefined} order
+ */
+export function toPizzaTicket(id, order = findOrderOfPizza(id)) {
+  if (!order) return undefined;
+  const ticket = toTicket(order);
+  // A remake's ID differs only in its last part.
+  const stem = id.slice(0, id.lastIndexOf(".") + 1);
+  const dish = ticket.dishes[order.pizzas.findIndex(pizza => pizza.id.startsWith(stem))];
+  const number = order.guest_name ? ticket.number : nameBriefly(order);
+  return { ...ticket, number, dishes: dish ? [dish] : [] };
+}
+
+/**
+ * Every request to handle a pizza shows this, so that nobody takes it for a similar one.
+ * @param {string} id
+ * @param {Order} [order]
+ */
+export function drawPizzaTicket(id, order) {
+  const ticket = toPizzaTicket(id, order);
+  return ticket && h("span.pizza-ticket", { key: "pizza" }, drawTicket(ticket));
 }
