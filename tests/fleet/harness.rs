@@ -32,12 +32,22 @@ pub struct Plan {
     /// URL of the backend's database. None means a new SQLite file.
     pub database: Option<String>,
     pub serverless: bool,
+    /// Further environment variables for the backend.
+    pub settings: &'static [(&'static str, &'static str)],
 }
 
 impl Plan {
     /// Returns a plan with the given number of kitchens. It uses the highest speed-up factor that a small machine can sustain.
     pub fn of(kitchens: usize) -> Self {
-        Self { kitchens, speed: 60, polled: false, short_leases: false, database: None, serverless: false }
+        Self {
+            kitchens,
+            speed: 60,
+            polled: false,
+            short_leases: false,
+            database: None,
+            serverless: false,
+            settings: &[],
+        }
     }
 }
 
@@ -91,6 +101,7 @@ impl Fleet {
         let mut settings = if plan.short_leases { SHORT_LEASES.to_vec() } else { Vec::new() };
         settings.extend(plan.database.as_deref().map(|url| ("BRIGADE_BACKEND_DATABASE", url)));
         settings.extend(plan.serverless.then_some(("BRIGADE_BACKEND_SERVERLESS", "true")));
+        settings.extend(plan.settings);
         let backend = Backend::start_with(dir.path(), &settings).await.expect("the backend can be started");
         let (mut kitchens, mut links) = (Vec::new(), Vec::new());
         for n in 1..=plan.kitchens {

@@ -9,6 +9,7 @@ mod allergies;
 mod changes;
 mod database;
 mod harness;
+mod hidden_truth;
 mod killed;
 mod menus;
 mod pickup;
