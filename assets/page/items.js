@@ -29,7 +29,9 @@ export function spreadAllergy(avoid, named) {
 export const listAvoided = order =>
   spreadAllergy(
     readAvoided(order),
-    (order?.items ?? []).map((_, n) => order?.item_allergens?.[n]?.avoid_allergens ?? order?.allergy?.avoid_by_item?.[n] ?? []),
+    (order?.items ?? []).map(
+      (_, n) => order?.item_allergens?.[n]?.avoid_allergens ?? order?.allergy?.avoid_by_item?.[n] ?? [],
+    ),
   );
 
 /**
@@ -60,7 +62,16 @@ export function listItems(order) {
   return (order?.items ?? []).map((item, n) => {
     const { options: optionNames = [], ...line } = order?.lines?.[n] ?? { options: [], allergens_unconfirmed: true };
     const fields = typeof item === "string" ? { recipe: item } : item;
-    return { title: fields.recipe, allergens: [], options: [], ...fields, ...line, ...order?.item_allergens?.[n], ...dishes[n], optionNames };
+    return {
+      title: fields.recipe,
+      allergens: [],
+      options: [],
+      ...fields,
+      ...line,
+      ...order?.item_allergens?.[n],
+      ...dishes[n],
+      optionNames,
+    };
   });
 }
 

@@ -106,7 +106,8 @@ def test_fault_of_page_is_not_shown_as_missing_response(kitchen, browser):
         page.route("**/v1/orders/counter-*", lambda route: route.abort())
         page.click(".counter .main")
         expect(page.locator(".basket [role=alert]")).to_contain_text("not confirmed")
-        page.evaluate("async () => { (await import('./page/counter/guard.js')).Guard.prototype.readFields = () => ({ broken: 1n }) }")
+        guard = "(await import('./page/counter/guard.js')).Guard.prototype"
+        page.evaluate("async () => { " + guard + ".readFields = () => ({ unsendable: 1n }) }")
         page.click(".counter .main")
         expect(page.locator(".basket [role=alert]")).to_contain_text(re.compile("page has a fault.*TypeError"))
 
