@@ -319,6 +319,10 @@ impl Day {
                 self.fleet.kill_leader(self.rng.random_range(0..2)).await;
             }
         }
+        // The kitchens' timing affects the draws, so this case can't be left to them.
+        while !self.is_plain && self.guests.values().all(|guest| guest.foreign.is_empty()) {
+            self.import_order().await;
+        }
         self.serve_all().await;
     }
 }
