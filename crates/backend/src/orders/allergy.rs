@@ -101,7 +101,9 @@ pub(super) fn judge_edit(
     named.staff_notes.extend(edit.staff_note.clone());
     let Some(kitchen) = kitchen else { return Ok(named) };
     known.align(items);
-    let conflicts = kitchen.list_open_conflicts(items, &known);
+    let mut conflicts = kitchen.list_open_conflicts(items, &known);
+    // Only the kitchen still knows a dish that has left its menu, and it asks its staff.
+    conflicts.retain(|own| kitchen.report.menu.contains_key(&Id::from(&own.recipe)));
     let is_covered = |own: &&Conflict| is_consented(edit.accept_allergen_conflicts, &edit.accepted_conflicts, own);
     let added = subtract_items(items, &present);
     if conflicts.iter().any(|own| !is_covered(&own) && added.iter().any(|item| own.is_about(item))) {
