@@ -6,7 +6,10 @@ use std::process::ExitCode;
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::{Args as _, FromArgMatches, ValueEnum};
+use rustix::process::Signal;
 use serde_json::json;
+use tokio::signal::unix::{SignalKind, signal};
+use tokio_util::sync::CancellationToken;
 
 use crate::cell::{Setup, run_with_setup};
 use crate::declarations::Declarations;
@@ -17,7 +20,7 @@ use crate::service::{self, Start};
 use crate::upgrade::Upgrade;
 use crate::{Cell, Machine, discover_kitchen, send_last_stop, trial};
 use brigade_net::exit::{exit_code, format_error};
-use brigade_net::task::Task;
+use brigade_net::task::{Task, spawn_brief};
 use brigade_protocol::{DeviceId, DeviceKind, Id, Lane};
 use brigade_web::invitation::{self, Code};
 use brigade_web::telemetry;
@@ -158,14 +161,14 @@ pub async fn run(args: Args) -> ExitCode {
 
 impl Args {
     async fn try_machine(&self, cell: &Cell, declarations: Vec<Declarations>) -> Result<()> {
-        telemetry::start(&telemetry::Options::default());
+        let stop = start_daemon()?;
         let setup = Setup { declarations, variables: self.variables.clone(), upgrade: None };
         let is_named = self.name.is_some() || self.file.is_some() || self.start.is_some();
-        trial::run(&self.trial, cell, &setup, is_named, &self.find_state_dir()?).await
+        Task::essential("trial", trial::run(&self.trial, cell, &setup, is_named, &self.find_state_dir()?, &stop)).await
     }
 
     async fn connect_cell(&self, mut cell: Cell, declarations: Vec<Declarations>) -> Result<()> {
-        let stop = telemetry::start_daemon(&telemetry::Options::default())?;
+        let stop = start_daemon()?;
         let is_service = self.wants_service(&cell);
         let state_dir = if is_service { service::SYSTEM_STATE.into() } else { self.find_state_dir()? };
         let mut watch = None;
@@ -298,6 +301,18 @@ impl Args {
     fn find_state_dir(&self) -> Result<PathBuf> {
         self.state_dir.clone().or_else(pairing::find_state_dir).context("no home directory: specify --state-dir")
     }
+}
+
+/// Returns a token that Ctrl-Z cancels, too. It would otherwise suspend the adapter, and leave the machine moving.
+fn start_daemon() -> Result<CancellationToken> {
+    let stop = telemetry::start_daemon(&telemetry::Options::default())?;
+    let mut suspensions = signal(SignalKind::from_raw(Signal::TSTP.as_raw()))?;
+    let guard = stop.clone().drop_guard();
+    spawn_brief(async move {
+        suspensions.recv().await;
+        drop(guard);
+    });
+    Ok(stop)
 }
 
 /// Returns the kitchen and the broker that apply unless a file, an option or a code names others.

@@ -29,6 +29,8 @@ pub(super) struct Panel {
     /// from a program is already limited.
     pub(super) events: Mutex<Vec<DeviceEvent>>,
     pub(super) is_held: watch::Sender<bool>,
+    /// The number of messages that have reported an emergency stop. Unlike the status, it also shows one that was released at once.
+    pub(super) estop_reports: watch::Sender<u64>,
     /// True while a robot may still be executing a request that an earlier process sent to it.
     pub(super) needs_stop: watch::Sender<bool>,
     /// True once the machine has sent any message.
@@ -82,6 +84,7 @@ impl Panel {
             program,
             events,
             is_held,
+            estop_reports: watch::Sender::default(),
             needs_stop,
             has_spoken,
             position: Position::new(declared),
@@ -142,6 +145,9 @@ impl Panel {
         *is_paused = message.paused.unwrap_or(*is_paused);
         reported.mode = message.mode.unwrap_or(reported.mode);
         reported.estop = message.estop.unwrap_or(reported.estop);
+        if message.estop == Some(true) {
+            self.estop_reports.send_modify(|count| *count += 1);
+        }
         if let Some(is_stopped) = message.stopped.filter(|_| !self.is_robot()) {
             reported.condition = is_stopped.then_some(Condition::Stopped);
         }

@@ -79,6 +79,7 @@ impl Worker<'_> {
             biased;
             () = self.shutdown.cancelled() => Err(Failure::new(CANCELLED, "stopped on request")),
             () = async { drop(holds.wait_for(|is_held| *is_held).await) } => Err(Failure::new(CANCELLED, "the device is on hold")),
+            failure = self.wait_for_emergency_stop() => Err(failure),
             () = sleep(Duration::from_millis(SELFTEST_MS)) => Err(Failure::new(WATCHDOG, format!("no answer within {SELFTEST_MS} ms"))),
             answer = self.driver.send_request(&request, &listener) => answer,
         };
@@ -105,6 +106,7 @@ impl Worker<'_> {
         let answer = tokio::select! {
             biased;
             () = cancel.cancelled() => Err(Failure::new(CANCELLED, "stopped on request")),
+            failure = self.wait_for_emergency_stop() => Err(failure),
             failure = wait_for_deadline(&handover, started_at) => Err(failure),
             () = self.panel.stopping.notified() => Err(Failure::new(CANCELLED, "the line was stopped")),
             failure = belt::wait_for_standstill(self.panel) => Err(failure),
@@ -115,6 +117,19 @@ impl Worker<'_> {
             Err(failure) => self.abort_task(&handover, failure).await?,
         }
         Ok(())
+    }
+
+    /// Many arms resume their motion when the emergency stop is released, unless they got `stop`. Never returns for another kind of device.
+    async fn wait_for_emergency_stop(&self) -> Failure {
+        if !self.panel.is_robot() {
+            return std::future::pending().await;
+        }
+        let mut reports = self.panel.estop_reports.subscribe();
+        if !self.panel.read_status().estop {
+            let _ = reports.changed().await;
+        }
+        // With another code, the kitchen would count a failure of the robot.
+        Failure::new(CANCELLED, "its emergency stop was pressed")
     }
 
     fn report_end(&self, handover: &Handover, end: End) {

@@ -13,7 +13,7 @@ use brigade_protocol::DeviceId;
 
 pub(super) struct Http {
     client: Client,
-    url: String,
+    pub(super) url: String,
     id: DeviceId,
 }
 

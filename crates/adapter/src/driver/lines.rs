@@ -21,6 +21,7 @@ use super::shell::{GRACE, Program, Shell, describe_exit};
 use crate::message::{Answer, Failure, Message, Request};
 use crate::panel::{Panel, Problem};
 use crate::reading::{Reader, Reading};
+use brigade_protocol::Act;
 
 /// Minimum interval between restarts of a failing program.
 const RESTART_INTERVAL: Duration = Duration::from_secs(1);
@@ -31,7 +32,7 @@ const PROBATION: Duration = Duration::from_secs(2);
 const QUEUE_MAX: usize = 64;
 
 pub(super) struct Lines {
-    command: String,
+    pub(super) command: String,
     current: watch::Sender<Option<Arc<Connection>>>,
 }
 
@@ -81,8 +82,7 @@ impl Lines {
             let next_start = Instant::now() + RESTART_INTERVAL;
             let (connection, queue) = Connection::new();
             self.current.send_replace(Some(connection.clone()));
-            let run = connection.run_program(shell, &self.command, queue, panel, stop);
-            let failure = connection.restart.run_until_cancelled(run).await.and_then(Result::err);
+            let failure = connection.run_program(shell, &self.command, queue, panel, stop).await.err();
             self.current.send_replace(None);
             if let Some(failure) = &failure {
                 panel.report_problem(Problem::Program, failure);
@@ -117,20 +117,26 @@ impl Connection {
         panel: &Panel,
         stop: &CancellationToken,
     ) -> Result<(), Failure> {
+        let declared = [("home", panel.facts.find_act(&Act::home()).is_some()), ("selftest", panel.has_selftest)];
+        let declared =
+            Vec::from_iter(declared.into_iter().filter_map(|(name, is_set)| is_set.then_some(name))).join(" ");
         // Without `PYTHONUNBUFFERED`, a Python program would buffer its responses.
-        let variables = [("DEVICE_ID", panel.id.as_str()), ("PYTHONUNBUFFERED", "1")];
+        let variables = [("DEVICE_ID", panel.id.as_str()), ("DEVICE_DECLARED", &declared), ("PYTHONUNBUFFERED", "1")];
         let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
         let mut program = shell.start_program(command, variables, None).map_err(Failure::unreachable)?;
-        program.allow_running_after_exit().map_err(Failure::unreachable)?;
+        let sink = shell.grant_grace(&mut program).map_err(Failure::unreachable)?;
         let stdin = program.child.stdin.take().expect("programs are started with pipes");
         let result = tokio::select! {
             failure = self.read_until_failure(&mut program, panel) => Err(failure),
             never = write_requests(stdin, &mut queue, panel) => match never {},
             never = end_probation(panel) => match never {},
             () = stop.cancelled() => Ok(()),
+            () = self.restart.cancelled() => Ok(()),
         };
+        drop(sink);
         // The program's stdin is now closed, which tells the program to stop its machine.
-        let _ = timeout(GRACE, program.child.wait()).await;
+        self.restart.run_until_cancelled(timeout(GRACE, program.child.wait())).await;
+        program.kill_group();
         result
     }
 

@@ -8,13 +8,14 @@ mod output;
 mod sentinel;
 mod shell;
 mod status;
+mod transcript;
 mod watchdog;
 
 use std::fs::File;
 use std::sync::Arc;
 use std::time::Duration;
 
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio_util::sync::CancellationToken;
 
 use self::http::Http;
@@ -24,6 +25,7 @@ use brigade_protocol::{Lane, Verdict};
 pub use self::sentinel::send_last_stop;
 use self::shell::Shell;
 pub(super) use self::shell::Variables;
+pub(super) use self::transcript::Transcript;
 use self::watchdog::Watchdog;
 use crate::message::{Answer, CONTROL_MS, Failure, Message, Request};
 use crate::panel::Panel;
@@ -37,9 +39,6 @@ pub(super) struct Driver {
     panel: Arc<Panel>,
     transcript: Option<Transcript>,
 }
-
-/// Receives each request, and each message about it, as an arrow and a JSON object.
-pub(super) type Transcript = fn(&str, Value);
 
 enum Form {
     Exec(String),
@@ -63,11 +62,13 @@ impl Driver {
         let shell = Shell::new(machine.dir.clone(), lock, variables.clone()).map_err(Error::Shell)?;
         let default_stop = machine.exec.as_deref().filter(|_| panel.is_robot()).map(|exec| append_verb(exec, "stop"));
         let stop_command = machine.stop.clone().or(default_stop);
-        if panel.is_robot() {
-            sentinel::arm_stop_on_exit(&shell, &panel, stop_command.as_deref(), machine.http.as_deref())
-                .map_err(Error::Shell)?;
+        let driver =
+            Self { form, shell, stop_command, status_command: machine.status.clone(), panel, transcript: None };
+        if driver.panel.is_robot() {
+            driver.start_sentinel("stop").map_err(Error::Shell)?;
+            driver.arm_sentinel("stop", driver.panel.facts.lanes[0]).map_err(Error::Shell)?;
         }
-        Ok(Self { form, shell, stop_command, status_command: machine.status.clone(), panel, transcript: None })
+        Ok(driver)
     }
 
     pub(super) fn with_transcript(self, transcript: Transcript) -> Self {
@@ -85,11 +86,11 @@ impl Driver {
     }
 
     pub(super) async fn send_request(&self, request: &Request, listener: &Listener) -> Answer {
-        let Some(transcript) = self.transcript else { return self.route_request(request, listener).await };
-        transcript("→", json!(request));
+        let Some(transcript) = self.transcript.clone() else { return self.route_request(request, listener).await };
+        transcript.add_message("→", json!(request));
         let listener = listener.clone();
         let transcribed: Listener = Arc::new(move |message| {
-            transcript("←", json!(message));
+            transcript.add_message("←", json!(message));
             listener(message)
         });
         self.route_request(request, &transcribed).await
@@ -138,7 +139,7 @@ impl Driver {
         }
     }
 
-    /// Cancels the stop command that would otherwise run when this process exits.
+    /// Cancels the request that the sentinel would otherwise send when this process exits.
     pub(super) fn confirm_shutdown(&self) {
         self.shell.disarm_sentinel();
     }

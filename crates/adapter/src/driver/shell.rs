@@ -1,12 +1,13 @@
 //! Starts a machine's programs in such a way that none of them outlives the adapter, even if the adapter is killed with SIGKILL.
 //!
 //! Each program shares a process group with a guard. The guard is a shell that kills the group when the pipe from the adapter closes. Once
-//! the adapter and all guards have exited, another shell, called the sentinel, runs the stop command. The guards and the sentinel hold the
+//! the adapter and all guards have exited, another shell, called the sentinel, makes the machine safe. The guards and the sentinel hold the
 //! device's lock, so the next adapter waits for them to exit.
 
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, PipeReader, PipeWriter, Write};
+use std::os::fd::AsFd;
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
 use std::process::{ExitStatus, Stdio};
@@ -16,7 +17,7 @@ use rustix::process::{Pid, Signal, kill_process_group};
 use tokio::process::{Child, Command};
 
 use super::watchdog::Watchdog;
-use crate::message::{CONTROL_MS, Failure};
+use crate::message::{CONTROL_MS, Failure, Request};
 
 /// Time that a `--lines` program is given to stop its machine, measured from when the program's input is closed.
 pub(super) const GRACE: Duration = Duration::from_secs(2);
@@ -31,10 +32,21 @@ if read -r pid; then
 fi
 kill -KILL 0"#;
 
-/// Shell script for the sentinel. The script exits if it reads a line of input. If its input is closed instead, it runs the command `$1`
-/// with a timeout of `$2` seconds.
+/// Shell script that discards a program's output once the script's own input is closed. The descriptors 1 and 2 are the reading ends of the
+/// program's pipes, which don't block. Without a reader, a program that prints before it stops its machine would fail at that line.
+const SINK: &str = r#"trap '' HUP INT TERM
+read -r _
+while :; do cat <&1 >/dev/null; cat <&2 >/dev/null; sleep 0.1; done"#;
+
+/// Shell script for the sentinel. Each line of input gives a lane and a request for it, and an empty line ends the script. If its input is
+/// closed instead, and it has a lane, it runs the command `$1` with a timeout of `$2` seconds.
 const SENTINEL: &str = r#"trap '' HUP INT TERM
-read -r _ && exit
+DEVICE_LANE=
+while read -r lane request; do
+    [ "$lane" ] || exit
+    export DEVICE_LANE="$lane" DEVICE_REQUEST="$request"
+done
+[ "$DEVICE_LANE" ] || exit
 (sleep "$2"; kill -KILL 0) &
 /bin/sh -c "$1" >/dev/null 2>&1
 kill -KILL 0"#;
@@ -49,12 +61,13 @@ pub(super) struct Shell {
     sentinel_input: (PipeReader, PipeWriter),
 }
 
-/// A running program. Dropping it kills its process group.
+/// A running program. Dropping it kills its process group, unless the program has been granted `GRACE`.
 pub(super) struct Program {
     pub(super) child: Child,
     /// The guard is never reaped, so that the process group ID can't be reused.
     guard: Child,
     guard_input: PipeWriter,
+    has_grace: bool,
     _watchdog: Option<Box<Program>>,
 }
 
@@ -68,6 +81,11 @@ impl Shell {
         sentinel.args(["sentinel", stop, &(CONTROL_MS / 1_000).to_string()]).envs(variables);
         sentinel.stdin(self.sentinel_input.0.try_clone()?).stdout(Stdio::null()).stderr(self.lock.try_clone()?);
         sentinel.spawn().map(drop)
+    }
+
+    pub(super) fn arm_sentinel(&self, request: &Request) -> io::Result<()> {
+        // One write, because a sentinel would ignore half a line.
+        (&self.sentinel_input.1).write_all(format!("{} {}\n", request.lane, serde_json::json!(request)).as_bytes())
     }
 
     pub(super) fn disarm_sentinel(&self) {
@@ -87,7 +105,21 @@ impl Shell {
         let mut command = self.build_command(script);
         command.envs(variables).process_group(find_group(&guard).as_raw_nonzero().get());
         let child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
-        Ok(Program { child, guard, guard_input, _watchdog: watchdog.map(Box::new) })
+        Ok(Program { child, guard, guard_input, has_grace: false, _watchdog: watchdog.map(Box::new) })
+    }
+
+    /// Lets a program run and print for `GRACE` after it has been dropped, or the adapter has died. Drop the result together with the
+    /// program's input: its output is discarded from then on.
+    pub(super) fn grant_grace(&self, program: &mut Program) -> io::Result<PipeWriter> {
+        let (reader, writer) = io::pipe()?;
+        let stdout = program.child.stdout.as_ref().expect("the output is not being read yet").as_fd();
+        let stderr = program.child.stderr.as_ref().expect("the output is not being read yet").as_fd();
+        let mut sink = self.build_command(SINK);
+        sink.stdin(reader).stdout(stdout.try_clone_to_owned()?).stderr(stderr.try_clone_to_owned()?);
+        sink.process_group(find_group(&program.guard).as_raw_nonzero().get()).spawn()?;
+        program.child.id().map_or(Ok(()), |pid| writeln!(&program.guard_input, "{pid}"))?;
+        program.has_grace = true;
+        Ok(writer)
     }
 
     fn start_guard(&self) -> io::Result<(Child, PipeWriter)> {
@@ -106,11 +138,6 @@ impl Shell {
 }
 
 impl Program {
-    /// Lets the program keep running for `GRACE` after the adapter has exited.
-    pub(super) fn allow_running_after_exit(&self) -> io::Result<()> {
-        self.child.id().map_or(Ok(()), |pid| writeln!(&self.guard_input, "{pid}"))
-    }
-
     pub(super) fn kill_group(&self) {
         let _ = kill_process_group(find_group(&self.guard), Signal::KILL);
     }
@@ -118,7 +145,9 @@ impl Program {
 
 impl Drop for Program {
     fn drop(&mut self) {
-        self.kill_group();
+        if !self.has_grace {
+            self.kill_group();
+        }
     }
 }
 

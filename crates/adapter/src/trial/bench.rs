@@ -1,13 +1,12 @@
 //! Runs the steps of a trial on one machine, and prints its requests, answers and times.
 
-use std::cell::Cell as Counter;
+use std::cell::Cell as Variable;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Result, anyhow, bail, ensure};
-use serde_json::Value;
-use tokio::time::{Instant, sleep};
+use anyhow::{Context, Result, anyhow, bail, ensure};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::Args;
@@ -15,7 +14,7 @@ use super::exclusion::TRIALS;
 use super::step::{Step, build_task};
 use crate::Cell;
 use crate::cell::Setup;
-use crate::driver::Driver;
+use crate::driver::{Driver, Transcript};
 use crate::lock::lock_device;
 use crate::panel::Panel;
 use crate::readiness::Readiness;
@@ -23,19 +22,26 @@ use crate::worker::Worker;
 use crate::world::World;
 use brigade_device::{DeviceEvent, End};
 use brigade_net::tls::Dialer;
-use brigade_protocol::{Action, Facts, Lane, TaskStart};
+use brigade_protocol::{Action, DeviceKind, Facts, Lane, TaskStart};
 
 /// Time that a machine gets to become ready for a step.
 const READY_TIMEOUT: Duration = Duration::from_secs(15);
+/// Time that a reader has for the last lines of the transcript.
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 pub(super) struct Bench<'a> {
     pub panel: Arc<Panel>,
     driver: Driver,
     world: World,
-    /// Cancelled by Ctrl-C.
+    transcript: Transcript,
+    /// Cancelled by Ctrl-C. From then on, a failing `stop` or `heat_off` is left to the sentinel.
     stop: &'a CancellationToken,
-    tasks: Counter<u32>,
+    /// Cancelled by Ctrl-C, and by an emergency stop.
+    interruption: &'a CancellationToken,
+    tasks: Variable<u32>,
+    /// True from the start of a bake until `heat_off` has been confirmed.
+    is_heating: Variable<bool>,
 }
 
 impl<'a> Bench<'a> {
@@ -47,14 +53,20 @@ impl<'a> Bench<'a> {
         facts: Facts,
         state_dir: &Path,
         stop: &'a CancellationToken,
+        interruption: &'a CancellationToken,
     ) -> Result<Self> {
         let id = &cell.line.devices[index].id;
         let dir = state_dir.join(TRIALS).join(id.as_str());
         let lock = stop.run_until_cancelled(lock_device(id, &dir)).await.ok_or_else(|| anyhow!("interrupted"))??;
         let panel = Arc::new(Panel::new(id.clone(), facts, setup.declarations[index], dir));
+        let transcript = Transcript::start()?;
         let driver = Driver::new(&cell.machines[index], lock, panel.clone(), &setup.variables)?;
+        let driver = driver.with_transcript(transcript.clone());
+        if panel.facts.kind == DeviceKind::Oven {
+            driver.start_sentinel("heat_off")?;
+        }
         let (world, _) = World::create_link(cell, &panel, &Dialer::plain());
-        Ok(Self { panel, driver: driver.with_transcript(print_message), world, stop, tasks: Counter::new(0) })
+        Ok(Self { panel, driver, world, transcript, stop, interruption, tasks: 0.into(), is_heating: false.into() })
     }
 
     /// Runs the machine's program during `work`. A robot gets `stop` before and after it.
@@ -67,15 +79,24 @@ impl<'a> Bench<'a> {
             if self.panel.is_robot() {
                 self.create_worker(self.panel.facts.lanes[0]).secure_machine().await?;
             }
-            self.driver.confirm_shutdown();
+            if !self.is_heating.get() {
+                self.driver.confirm_shutdown();
+            }
             result
         };
-        tokio::join!(work, self.driver.watch_machine(&ended)).0
+        let watch_switch = ended.run_until_cancelled(async {
+            let _ = self.panel.estop_reports.subscribe().wait_for(|count| *count > 0).await;
+            self.interruption.cancel();
+        });
+        let (result, ..) = tokio::join!(work, self.driver.watch_machine(&ended), watch_switch);
+        let _ = timeout(FLUSH_TIMEOUT, self.transcript.flush_lines()).await;
+        if self.has_seen_emergency_stop() { result.context("the emergency stop has ended the trial") } else { result }
     }
 
     /// Returns the step's duration, or fails if the step did not do what it should. `usual` is the duration of the whole action.
     pub async fn run_step(&self, step: &Step, args: &Args, usual: Option<Duration>) -> Result<Duration> {
-        if !matches!(step, Step::Stop | Step::HeatOff(_)) {
+        let needs_permission = !matches!(step, Step::Stop | Step::HeatOff(_));
+        if needs_permission {
             self.wait_until_ready().await?;
         }
         let began = Instant::now();
@@ -89,7 +110,7 @@ impl<'a> Bench<'a> {
                 let answer = self.create_worker(first_lane).run_selftest().await?;
                 answer.map(|_| String::new()).map_err(|failure| failure.to_string())
             }
-            Step::Task(act, place) => match self.run_task(create_task(act, place.as_ref()), self.stop).await? {
+            Step::Task(act, place) => match self.run_task(create_task(act, place.as_ref()), self.interruption).await? {
                 End::Finished { code, .. } => Ok(if code.is_empty() { code } else { format!(" with {code}") }),
                 End::Failed { code, detail } => Err(format!("{code} ({detail})")),
                 End::Cancelled => Err("it was interrupted, and the machine has confirmed its stop".to_owned()),
@@ -102,18 +123,15 @@ impl<'a> Bench<'a> {
         let took = began.elapsed();
         let verdict =
             outcome.map_err(|why| anyhow!("the action did not finish, after {:.1} s: {why}", took.as_secs_f64()))?;
+        ensure!(!(needs_permission && self.has_seen_emergency_stop()), "it was reported during the action");
+        self.flush_transcript().await?;
         println!("Done{verdict} in {:.1} s", took.as_secs_f64());
-        if let Step::Task(act, Some(place)) = step
-            && act.known() == Some(Action::Bake)
-        {
-            self.create_worker(place.slot).secure_machine().await?;
-        }
         Ok(took)
     }
 
     /// Returns the time from the interruption to the machine's confirmation.
     async fn interrupt_task(&self, task: TaskStart, delay: Duration) -> Result<Duration> {
-        let cancel = self.stop.child_token();
+        let cancel = self.interruption.child_token();
         let cancel_at = Instant::now() + delay;
         let timer = async {
             tokio::time::sleep_until(cancel_at).await;
@@ -124,25 +142,52 @@ impl<'a> Bench<'a> {
             end = self.run_task(task, &cancel) => end?,
             never = timer => never,
         };
-        ensure!(!self.stop.is_cancelled(), "it was interrupted, and the machine has confirmed its stop");
+        let took = cancel_at.elapsed();
+        ensure!(!self.is_interrupted(), "it was interrupted, and the machine has confirmed its stop");
+        self.flush_transcript().await?;
         match end {
-            End::Cancelled => println!("Stopped {:.1} s after the request", cancel_at.elapsed().as_secs_f64()),
+            End::Cancelled => println!("Stopped {:.1} s after the request", took.as_secs_f64()),
             End::Finished { .. } => {
                 println!("The action was too quick to be interrupted, so `stop` was not tried in motion")
             }
             End::Failed { code, detail } => bail!("the action failed before its interruption: {code} ({detail})"),
         }
-        Ok(cancel_at.elapsed())
+        Ok(took)
     }
 
+    /// Returns once the machine is at rest. After a bake, its heat is off.
     async fn run_task(&self, task: TaskStart, cancel: &CancellationToken) -> Result<End> {
         self.panel.position.note_motion();
-        self.create_worker(task.lane).run_task(task, Instant::now(), cancel).await?;
+        let worker = self.create_worker(task.lane);
+        if task.act.known() == Some(Action::Bake) {
+            self.driver.arm_sentinel("heat_off", task.lane)?;
+            self.is_heating.set(true);
+        }
+        worker.run_task(task, Instant::now(), cancel).await?;
         let ended = std::mem::take(&mut *self.panel.events.lock()).into_iter().find_map(|event| match event {
             DeviceEvent::Ended { end, .. } => Some(end),
             DeviceEvent::Progress { .. } | DeviceEvent::Seen(_) | DeviceEvent::Photographed { .. } => None,
         });
-        Ok(ended.expect("a worker reports the end of each task"))
+        let end = ended.expect("a worker reports the end of each task");
+        // After any other end, the worker has switched the heat off.
+        if self.is_heating.get() && matches!(end, End::Finished { .. }) {
+            worker.secure_machine().await?;
+        }
+        self.is_heating.set(false);
+        Ok(end)
+    }
+
+    async fn flush_transcript(&self) -> Result<()> {
+        self.stop.run_until_cancelled(self.transcript.flush_lines()).await.context("interrupted")
+    }
+
+    fn has_seen_emergency_stop(&self) -> bool {
+        *self.panel.estop_reports.borrow() > 0
+    }
+
+    /// The token lags behind an emergency stop by one turn of the task.
+    fn is_interrupted(&self) -> bool {
+        self.interruption.is_cancelled() || self.has_seen_emergency_stop()
     }
 
     /// In service, a failing `stop` is repeated without end. Nothing has moved yet, so a trial gives up at once.
@@ -168,7 +213,7 @@ impl<'a> Bench<'a> {
     async fn wait_until_ready(&self) -> Result<()> {
         let deadline = Instant::now() + READY_TIMEOUT;
         loop {
-            ensure!(!self.stop.is_cancelled(), "interrupted");
+            ensure!(!self.is_interrupted(), "interrupted");
             // Asked first, so that a status that arrives in between does not end the trial with an outdated reason.
             let needs_person = self.needs_person();
             match Readiness::of_machine(&self.panel) {
@@ -179,20 +224,12 @@ impl<'a> Bench<'a> {
         }
     }
 
-    /// A motion must not begin at the moment in which a person releases the emergency stop.
+    /// A motion must not begin at the moment in which a person returns the machine to automatic mode.
     fn needs_person(&self) -> bool {
-        let status = self.panel.read_status();
-        status.estop || status.mode != brigade_protocol::Mode::Startup
+        self.panel.read_status().mode != brigade_protocol::Mode::Startup
     }
 
     fn create_worker(&self, lane: Lane) -> Worker<'_> {
         Worker { lane, panel: &self.panel, driver: &self.driver, ovens: &[], world: &self.world, shutdown: self.stop }
-    }
-}
-
-fn print_message(arrow: &str, mut message: Value) {
-    message.as_object_mut().into_iter().for_each(|fields| fields.retain(|_, value| !value.is_null()));
-    if message.as_object().is_some_and(|fields| !fields.is_empty()) {
-        println!("{arrow} {message}");
     }
 }

@@ -3,6 +3,7 @@
 use std::io::Write;
 
 use anyhow::{Context, Result, ensure};
+use rustix::termios::{QueueSelector, tcflush};
 use tokio_util::sync::CancellationToken;
 
 pub(super) struct Consent<'a> {
@@ -23,6 +24,8 @@ impl Consent<'_> {
         if self.is_given {
             return Ok(Choice::Yes);
         }
+        // An answer counts only if it was typed after its question. This fails for a file or a pipe, whose answers a script has prepared.
+        let _ = tcflush(std::io::stdin(), QueueSelector::IFlush);
         print!("{question} ");
         std::io::stdout().flush()?;
         let (sender, answer) = tokio::sync::oneshot::channel();

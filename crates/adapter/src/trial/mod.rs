@@ -1,6 +1,7 @@
 //! `--try` and `--commission`: move one machine without a kitchen, through the same workers and drivers as in service.
 //!
-//! Nothing may move before a person has agreed, or while a kitchen controls the machine.
+//! Nothing may move before a person has agreed, or while a kitchen controls the machine. Printing can block, so only the transcript and
+//! the log may be written while the machine moves or heats.
 
 mod bench;
 mod consent;
@@ -11,6 +12,7 @@ mod step;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
+use tokio_util::sync::CancellationToken;
 
 use self::bench::Bench;
 use self::consent::{Choice, Consent};
@@ -19,7 +21,6 @@ use crate::Cell;
 use crate::cell::Setup;
 use crate::facts::build_facts;
 use brigade_device_sim::line::DeviceLine;
-use brigade_net::shutdown;
 use brigade_protocol::{DeviceId, DeviceKind, Id, Lane, Millis};
 
 pub(crate) use self::exclusion::record_machine;
@@ -98,7 +99,14 @@ impl Args {
 }
 
 /// `is_named` is true if the user has chosen the device's ID.
-pub(crate) async fn run(args: &Args, cell: &Cell, setup: &Setup, is_named: bool, state_dir: &Path) -> Result<()> {
+pub(crate) async fn run(
+    args: &Args,
+    cell: &Cell,
+    setup: &Setup,
+    is_named: bool,
+    state_dir: &Path,
+    stop: &CancellationToken,
+) -> Result<()> {
     let index = args.choose_device(cell)?;
     let (device, machine, declared) = (&cell.line.devices[index], &cell.machines[index], setup.declarations[index]);
     let facts = declared.declare(&device.id, build_facts(&cell.line, device, machine)?)?;
@@ -116,8 +124,8 @@ pub(crate) async fn run(args: &Args, cell: &Cell, setup: &Setup, is_named: bool,
     let steps = single.clone().map_or_else(|| guide::plan_steps(args, &places, &facts, declared), |step| vec![step]);
     let _locks = exclusion::exclude_kitchens(&device.id, machine, is_named, state_dir)?;
 
-    let stop = shutdown::on_signals()?;
-    let consent = Consent { is_given: args.yes, stop: &stop };
+    let interruption = stop.child_token();
+    let consent = Consent { is_given: args.yes, stop: &interruption };
     println!("{} will:", device.id);
     steps.iter().for_each(|step| println!("  - {step}"));
     if device.kind.is_robot() {
@@ -126,7 +134,7 @@ pub(crate) async fn run(args: &Args, cell: &Cell, setup: &Setup, is_named: bool,
     println!("Ctrl-C stops it.");
     ensure!(consent.ask("Start? [y/N]").await? == Choice::Yes, "nothing was moved");
 
-    let bench = Bench::open(cell, index, setup, facts, state_dir, &stop).await?;
+    let bench = Bench::open(cell, index, setup, facts, state_dir, stop, &interruption).await?;
     let mut settings = None;
     let work = async {
         match &single {
@@ -139,6 +147,7 @@ pub(crate) async fn run(args: &Args, cell: &Cell, setup: &Setup, is_named: bool,
     bench.operate(work).await?;
     // This follows the last `stop`, so that no line of the log gets copied with it.
     if let Some(settings) = settings {
+        brigade_net::output::close_log();
         print!("\nPut this into cell.toml, and pair with `brigade robot --join CODE --file cell.toml`:\n\n{settings}");
     }
     Ok(())
