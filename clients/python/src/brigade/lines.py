@@ -14,7 +14,7 @@ from typing import TextIO
 
 from .devices import Camera, Device, Oven, Robot
 from .job import Failed, Job, Message, Stopped
-from .optional import run_optional
+from .optional import require_declared, run_optional
 from .pipes import send_report
 from .watchdog import Watchdog
 
@@ -59,6 +59,7 @@ class Server:
 
     def serve(self, requests: Iterator[bytes]) -> None:
         try:
+            require_declared(self.device)
             self.send_status()
             self.send({"telem": {}})  # An oven stays in STARTUP until its first message.
             threading.Thread(target=self.watch_status, daemon=True).start()
