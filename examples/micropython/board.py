@@ -4,7 +4,8 @@ import sys
 import time
 
 SENSOR_PIN = 4
-HEATER_PIN = 5
+# The pin must not be pulled high during a reset, as pin 5 of an ESP32 is. It also needs a pull-down resistor.
+HEATER_PIN = 18
 
 
 class FilePin:

@@ -12,7 +12,7 @@ from session import Session
 
 DEVICE = "oven1"
 TICK_S = 0.02
-# A TLS handshake can take seconds on a microcontroller.
+# A TLS handshake can take seconds on a microcontroller. It begins with the first write, which is the login.
 CONNECT_S = 10
 SEND_S = 3
 # Each instruction causes a state of up to 4 kB, so a burst of them could exhaust the memory.
@@ -49,7 +49,8 @@ async def use_broker(url: str, pairing: Pairing, board: Board, session: Session)
     reader = None
     try:
         await asyncio.wait_for(client.open(url, pairing.create_context()), CONNECT_S)
-        await asyncio.wait_for(client.log_in(f"{pairing.kitchen}.{DEVICE}", DEVICE, pairing.password, will), SEND_S)
+        login = client.log_in(f"{pairing.kitchen}.{DEVICE}", DEVICE, pairing.password, will)
+        await asyncio.wait_for(login, CONNECT_S)
         client.subscribe(topics)
         session.connect(board.read_uptime_ms())
         reader = asyncio.create_task(receive(client, board, session))

@@ -17,13 +17,18 @@ if TYPE_CHECKING:
 FILE = "kitchen.json"
 REQUEST_S = 15
 RETRY_S = 2
+# A node closes a connection that has been idle for 15 s.
 ASK_EVERY_S = 10
+# A TLS handshake blocks all tasks for a second or more, and three missed heartbeats make a device suspect.
+HEARTBEAT_MIN_MS = 1000
 BROKERS_MAX = 16
 
 
 class Pairing:
     def __init__(self, device: str) -> None:
         self.device = device
+        # At most one connection, under its URL. It stays open, so that a request needs no handshake.
+        self.streams: dict[str, tuple[asyncio.StreamReader, asyncio.StreamWriter]] = {}
         try:
             with open(FILE) as file:
                 self.stored: Json = json.load(file)
@@ -47,7 +52,7 @@ class Pairing:
         self.kitchen: str = self.stored["kitchen"]
         self.brokers: list[str] = self.stored["brokers"]
         self.password: str = self.stored.get("passwords", {}).get(self.device, "")
-        self.heartbeat_ms: int = self.stored.get("hb_ms", 1000)
+        self.heartbeat_ms: int = max(self.stored.get("hb_ms", 0), HEARTBEAT_MIN_MS)
 
     async def follow_keys(self) -> None:
         """`brigade rotate-keys` waits until this device has named the new keys, which it does once they are stored."""
@@ -89,34 +94,40 @@ class Pairing:
         urls: list[str] = self.stored["urls"]
         port = urls[0].rsplit(":", 1)[1]
         hosts = [url.split("/")[2].rsplit(":", 1)[0] for url in self.stored.get("brokers", [])]
-        for url in urls + [url for url in (f"https://{host}:{port}" for host in hosts) if url not in urls]:
+        others = [url for url in (f"https://{host}:{port}" for host in hosts) if url not in urls]
+        for url in list(self.streams) + urls + others:
             try:
                 status, answer = await asyncio.wait_for(self.ask_node(url, request, token, body), REQUEST_S)
                 if status < 500 and status != 429:
                     return status, answer
             except (OSError, EOFError, ValueError, IndexError, asyncio.TimeoutError) as error:
                 print("Can't ask", url, repr(error))
+            await self.close_stream()
         return 0, {}
+
+    async def close_stream(self) -> None:
+        if self.streams:
+            _, (_, writer) = self.streams.popitem()
+            writer.close()
+            await writer.wait_closed()
 
     async def ask_node(self, url: str, request: str, token: str, body: str) -> "tuple[int, Json]":
         lines = [
-            request + " HTTP/1.0",
+            request + " HTTP/1.1",
             "Host: " + url.split("/")[2],
             "Authorization: Bearer " + token,
             "Brigade-Keys: " + ",".join(self.stored.get("controller_keys", [])),
             "Content-Type: application/json",
             f"Content-Length: {len(body)}",
         ]
-        reader, writer = await open_stream(url, self.create_context())
-        try:
-            writer.write("\r\n".join(lines + ["", body]).encode())
-            await writer.drain()
-            status = int((await reader.readline()).split()[1])
-            length = 0
-            while header := (await reader.readline()).strip().lower():
-                if header.startswith(b"content-length:"):
-                    length = int(header.split(b":")[1])
-            return status, json.loads(await reader.readexactly(length))
-        finally:
-            writer.close()
-            await writer.wait_closed()
+        if url not in self.streams:
+            self.streams[url] = await open_stream(url, self.create_context())
+        reader, writer = self.streams[url]
+        writer.write("\r\n".join(lines + ["", body]).encode())
+        await writer.drain()
+        status = int((await reader.readline()).split()[1])
+        length = 0
+        while header := (await reader.readline()).strip().lower():
+            if header.startswith(b"content-length:"):
+                length = int(header.split(b":")[1])
+        return status, json.loads(await reader.readexactly(length))

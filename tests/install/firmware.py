@@ -82,6 +82,8 @@ def oven_bakes_through_a_killed_leader_and_follows_a_rotation(network):
     read(boxes[0], "recipes put margherita margherita.json")
     kitchen.wait_until_redundant(boxes[0])
 
+    assert ":7400" in oven.run("ss -Htn state established"), "each question about keys would need a handshake"
+
     read(boxes[0], "orders place margherita --id through")
     leader = kitchen.find_leader(boxes)
     wait_for("the heater", lambda: (oven.home / "heater").read_text() == "1")
