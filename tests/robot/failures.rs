@@ -31,7 +31,8 @@ async fn expect_failure(rig: &Rig, code: &str) {
     let max_ms = Some(if code == "WATCHDOG" { 500 } else { 120_000 });
     let line = controller.run_task("arm", TaskStart { max_ms, ..task("prep", Action::Prep, 1) }).await;
     assert_eq!((line.st, line.code.as_str()), (TaskState::Failed, code), "{}", line.detail);
-    assert!(rig.read_file("log").contains(code) && rig.read_file("log").len() < 100_000);
+    controller.until("the line in the log", |_| rig.read_file("log").contains(code).then_some(())).await;
+    assert!(rig.read_file("log").len() < 100_000);
     assert_eq!(controller.wait_until_ready("arm").await.holds.len(), 1, "the gripper may contain dough");
 }
 
