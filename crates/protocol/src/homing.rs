@@ -5,9 +5,9 @@
 use brigade_types::Millis;
 use brigade_types::homing::HOME;
 
-use crate::{Act, ActionFacts, CancelClass, Facts, State};
+use crate::{Act, ActionFacts, CancelClass, Facts, State, TaskState};
 
-/// The key in `telem` that is true while a robot is outside every oven, shelf and station.
+/// The key in `telem` that is true while a robot is outside every oven, shelf and station, and false while it is inside one.
 pub const ARM_CLEAR: &str = "ArmClear";
 
 impl Act {
@@ -42,5 +42,12 @@ impl State {
     pub fn is_clear(&self) -> bool {
         let reading = self.telem.as_ref().and_then(|telem| telem.get(ARM_CLEAR));
         reading.is_some_and(|value| *value == true) && self.tasks.iter().all(|task| task.st.is_over())
+    }
+
+    /// Returns true if a robot says that it is inside a place, and has begun no task that could explain that.
+    pub fn is_in_the_way(&self) -> bool {
+        let reading = self.telem.as_ref().and_then(|telem| telem.get(ARM_CLEAR));
+        let is_at_work = self.tasks.iter().any(|task| matches!(task.st, TaskState::Running | TaskState::Paused));
+        reading.is_some_and(|value| *value == false) && !is_at_work
     }
 }
