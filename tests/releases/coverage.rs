@@ -142,6 +142,9 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
         "WITHDRAWN_BLAME" => step.before.devices().any(|it| it.quarantine.is_some())
             && matches!(entry.command, Command::RecordReport { .. })
             && after.devices().all(|it| it.quarantine.is_none()),
+        "UNATTENDED_RECOVERY" => after.devices().flat_map(|it| it.lanes.values()).any(|lane| lane.recalled.is_some()),
+        "IDLE_ARMS" => after.devices().any(|robot| after.is_position_disputed(&robot.id)),
+        "GUARDED_CELLS" => after.incidents().any(|incident| incident.needs_claim()),
         _ => panic!("describe the effect of Rules::{rule} here, and add it to the script"),
     }
 }

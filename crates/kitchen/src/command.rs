@@ -220,6 +220,10 @@ pub enum Command {
     RecordClearReport { device: DeviceId, report: Report },
     /// Tenure: notes in the journal that no device has had a lease for a while. Since rules version 10.
     NoteStandstill { ended_ms_ago: Millis, duration_ms: Millis },
+    /// Tenure: records a state report in which a robot that stands still also says that it is inside a place. Since rules version 11.
+    RecordUnclearReport { device: DeviceId, report: Report },
+    /// Records that a person will reach in to attend to an incident. Since rules version 11.
+    ClaimIncident { incident: u64 },
 }
 
 /// A local order, as sent by the client.

@@ -265,6 +265,8 @@ impl Kitchen {
             Command::RecordFacts { device, boot: _, facts } => devices::record_facts(self, device, facts),
             Command::RecordReport { device, report } => devices::record_report(self, device, report, None),
             Command::RecordClearReport { device, report } => work::record_clear_report(self, device, report),
+            Command::RecordUnclearReport { device, report } => work::record_unclear_report(self, device, report),
+            Command::ClaimIncident { incident } => people::claim_incident(self, *incident),
             Command::NoteStandstill { ended_ms_ago, duration_ms } => {
                 Ok(journal::note_standstill(self, *ended_ms_ago, *duration_ms))
             }

@@ -151,6 +151,12 @@ impl Rules {
     pub const WITHDRAWN_BLAME: Self = Self(11);
     /// A statement records which allergens it covers, an allergy can belong to one dish, and notes are read (`orders::allergies`).
     pub const STATED_ALLERGENS: Self = Self(11);
+    /// Robots clear the kitchen's own pizzas after a restart, and every probation ends (`devices::recall`, `devices::suspicion`).
+    pub const UNATTENDED_RECOVERY: Self = Self(11);
+    /// An arm is in the way while it starts up inside a place, or says that it is not clear (`work::positions`).
+    pub const IDLE_ARMS: Self = Self(11);
+    /// In a guarded cell, a station is locked only after a person's claim (`people::claims`).
+    pub const GUARDED_CELLS: Self = Self(11);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(11);
 }
@@ -384,6 +390,26 @@ predicates! {
     reads_notes: Self::STATED_ALLERGENS,
     /// An added allergen reaches the dishes that have left the menu, and the guests who have been served.
     corrects_every_copy: Self::STATED_ALLERGENS,
+    /// An object that a device can't name is the pizza that the kitchen's record has there.
+    recalls_pizzas: Self::UNATTENDED_RECOVERY,
+    /// A robot discards its pizza after a restart or a quarantine too, but only a limited number of times.
+    limits_discards: Self::UNATTENDED_RECOVERY,
+    /// A robot that has failed is benched only for its own trial pizza, and only for a while.
+    ends_probations: Self::UNATTENDED_RECOVERY,
+    /// A silent or restarting robot gets time to return before a person is asked to empty an oven.
+    awaits_returning_robots: Self::UNATTENDED_RECOVERY,
+    /// A request that leaves its station in use, such as to clean up under a belt, keeps no robot from going home.
+    homes_in_working_stations: Self::UNATTENDED_RECOVERY,
+    /// The question about two devices with one ID closes once only one of them reports.
+    forgets_silent_twins: Self::UNATTENDED_RECOVERY,
+    /// A single task that took far too long does not change a machine's pace.
+    ignores_single_overruns: Self::UNATTENDED_RECOVERY,
+    /// A robot's time limit does not decide whether it gets timed unloads.
+    times_unloads_by_recipe: Self::UNATTENDED_RECOVERY,
+    /// An arm is in the way while it starts up inside a place, or says that it is not clear.
+    tracks_idle_arms: Self::IDLE_ARMS,
+    /// The settings can make locks wait for a person's claim.
+    has_guarded_cells: Self::GUARDED_CELLS,
 }
 
 impl Rules {
@@ -437,6 +463,8 @@ impl Command {
             Self::ChangeWebhook(WebhookChange::RecordAlert(_)) => Rules::RECORDED_ALERTS,
             Self::ChangeEnrolment(crate::enrolment::EnrolmentChange::NoteSettings { .. }) => Rules::SHARED_SETTINGS,
             Self::RecordClearReport { .. } => Rules::STOPPED_ROBOTS,
+            Self::RecordUnclearReport { .. } => Rules::IDLE_ARMS,
+            Self::ClaimIncident { .. } => Rules::GUARDED_CELLS,
             Self::RecordFacts { facts, .. } if facts.declares_layout() => Rules::LAYOUTS,
             Self::RecordReport { report, .. } if report.tasks.iter().any(|task| task.photo.is_some()) => Rules::PHOTOS,
             Self::EditMenu(edit) => edit.since(),

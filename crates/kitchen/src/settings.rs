@@ -115,6 +115,10 @@ pub struct Settings {
     /// Ovens that admit one arm at a time, whichever slots the arms use. Since rules version 10.
     #[serde(skip_serializing_if = "is_zero")]
     pub one_door_ovens: BTreeSet<DeviceId>,
+    /// If true, a person must claim an incident before they are told to reach in, and robots may settle it until then. Since rules version
+    /// 11.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub guarded_cell: bool,
 }
 
 impl Default for Settings {
@@ -148,6 +152,7 @@ impl Default for Settings {
             robot_cleaning_ms: 0,
             oven_cleaning_ms: 0,
             one_door_ovens: BTreeSet::new(),
+            guarded_cell: false,
         }
     }
 }
@@ -159,6 +164,9 @@ pub const KEPT_MIN: u32 = 100;
 impl Settings {
     /// Returns the oldest rules version that supports these settings.
     pub fn since(&self) -> Rules {
+        if self.guarded_cell {
+            return Rules::GUARDED_CELLS;
+        }
         if !self.one_door_ovens.is_empty() {
             return Rules::OVEN_DOORS;
         }
@@ -179,6 +187,7 @@ impl Settings {
     /// that version.
     pub fn under(&self, rules: Rules) -> Self {
         let mut settings = self.clone();
+        settings.guarded_cell &= rules.has_guarded_cells();
         if !rules.has_oven_doors() {
             settings.one_door_ovens.clear();
         }

@@ -47,7 +47,7 @@ fn is_zero(ms: &Millis) -> bool {
 macro_rules! settings {
     ($($(#[$about:meta])* $name:ident: $type:ty,)*) => {
         /// The kitchen's settings. An update must include every setting except `burn_price`, `overdue_ms`, `preheat_ms`,
-        /// `one_door_ovens` and the cleaning times, which are optional.
+        /// `one_door_ovens`, `guarded_cell` and the cleaning times, which are optional.
         #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
         #[serde(deny_unknown_fields)]
         #[schema(as = SettingsBody)]
@@ -59,12 +59,17 @@ macro_rules! settings {
             #[serde(default, skip_serializing_if = "Option::is_none")]
             #[schema(value_type = Vec<Id>, max_items = 1_000, required = false)]
             pub one_door_ovens: Option<BTreeSet<DeviceId>>,
+            /// If true, staff must claim an incident before they reach in, and robots may settle it until then. Omitted while false. An
+            /// update without this setting keeps it. Requires rules version 11.
+            #[serde(default, skip_serializing_if = "Option::is_none")]
+            #[schema(value_type = bool, required = false)]
+            pub guarded_cell: Option<bool>,
         }
 
         impl From<&Settings> for AllSettings {
             fn from(settings: &Settings) -> Self {
                 let one_door_ovens = Some(settings.one_door_ovens.clone()).filter(|ovens| !ovens.is_empty());
-                Self { $($name: settings.$name.clone(),)* one_door_ovens }
+                Self { $($name: settings.$name.clone(),)* one_door_ovens, guarded_cell: settings.guarded_cell.then_some(true) }
             }
         }
 
@@ -72,7 +77,7 @@ macro_rules! settings {
             /// Returns the settings that replace `current`. A client that does not know `one_door_ovens` must not open an oven to two arms.
             pub fn replace(self, current: &Settings) -> Settings {
                 let one_door_ovens = self.one_door_ovens.unwrap_or_else(|| current.one_door_ovens.clone());
-                Settings { $($name: self.$name,)* one_door_ovens }
+                Settings { $($name: self.$name,)* one_door_ovens, guarded_cell: self.guarded_cell.unwrap_or(current.guarded_cell) }
             }
         }
 

@@ -100,12 +100,18 @@ fn clear_lane(kitchen: &mut Kitchen, place: Place, content: Content, may_begin: 
     let Some(device) = kitchen.devices.get(&place.device) else { return };
     let is_helpless =
         !device.facts.can(Action::Discard) && (super::has_layout(kitchen) || kitchen.rules().counts_usable_devices());
-    if (device.recovery == Recovery::Clearing || is_helpless) && device.facts.kind != DeviceKind::Oven {
+    let is_stuck = super::is_stuck_in_lane(kitchen, &place);
+    let is_unfit = device.recovery == Recovery::Clearing && !kitchen.rules().limits_discards();
+    if (is_unfit || is_helpless || is_stuck) && device.facts.kind != DeviceKind::Oven {
         return ask_unless_homing(kitchen, place);
+    }
+    if is_stuck {
+        return;
     }
     let ms = kitchen.recipes.values().find(|r| r.kind.is_pizza()).map_or(8_000, |r| r.transfer_ms);
     if device.facts.can(Action::Discard) {
-        if may_begin && !super::is_behind_another(kitchen, &place) {
+        let is_resting = device.quarantine.is_some() && kitchen.rules().limits_discards();
+        if may_begin && !is_resting && !super::is_behind_another(kitchen, &place) {
             let start = work::build_start(kitchen, Job::Discard, vec![place], Params { ms, ..Params::default() });
             work::open_attempt(kitchen, gone, start);
         }
@@ -148,7 +154,7 @@ pub(crate) fn test_returned_devices(kitchen: &mut Kitchen) {
             && !kitchen.holds.covers_zone(&d.facts.zone)
             && !kitchen.locks.contains(&d.id)
             // A self-test may move an arm or a door.
-            && !kitchen.obstructions.iter().any(|(gripper, it)| gripper.device == d.id || it.place.device == d.id)
+            && !kitchen.obstructions.iter().any(|(gripper, it)| gripper.device == d.id || it.may_be_in(kitchen, gripper, &d.id))
             && d.lanes.values().all(LaneState::is_free)
     };
     let ids: Vec<DeviceId> = kitchen.devices.values().filter(cleared).map(|d| d.id.clone()).collect();

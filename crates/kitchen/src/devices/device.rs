@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::belt::Ride;
+pub use super::discards::DiscardTries;
 use crate::command::Life;
-use crate::ids::{DeviceId, Epoch, InstructionId, Lane, Millis};
+use crate::ids::{DeviceId, Epoch, InstructionId, Lane, Millis, PizzaId};
 use crate::message::FactsFlaw;
 use crate::recipe::SPAN_MS_MAX;
 use crate::report::{AttemptId, Condition, Content, Mode};
@@ -197,6 +198,26 @@ pub struct LaneState {
     /// On a topping line, the kitchen time at which this lane's latest pizza was started. Since rules version 8.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub entered_at: Millis,
+    /// The pizza that an object without a name in this lane is taken for. Since rules version 11.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recalled: Option<PizzaId>,
+    /// The tries to discard the lane's latest discarded pizza. Since rules version 11.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub discards: Option<DiscardTries>,
+}
+
+/// A robot's own word about its position, while it stands still. Since rules version 11.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Position {
+    /// The robot does not say that it is inside a place.
+    #[default]
+    Unstated,
+    /// It says so. Before the kitchen time `counts_from`, its sensor may only be late.
+    NotClear { counts_from: Millis },
+    /// A person has said twice that it is out. Its sensor counts as broken until it shows the arm clear again.
+    Overruled,
 }
 
 impl LaneState {
@@ -278,6 +299,8 @@ pub struct Device {
     /// Selected program of an oven that has several, if it is known. Since rules version 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub program: Option<super::programs::Program>,
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub position: Position,
 }
 
 impl Device {
@@ -319,6 +342,7 @@ impl Device {
             rows_free_at: BTreeMap::new(),
             awaits_resume: false,
             program: None,
+            position: Position::Unstated,
         }
     }
 

@@ -43,7 +43,10 @@ impl Devices {
 
     /// Records that a person has emptied a lane, and unblocks it.
     pub(crate) fn note_lane_cleared(&mut self, place: &Place) {
-        self.change_lane(place, |lane| (lane.content, lane.ride, lane.blocked) = (None, None, None));
+        self.change_lane(place, |lane| {
+            *lane =
+                LaneState { busy: std::mem::take(&mut lane.busy), entered_at: lane.entered_at, ..LaneState::default() }
+        });
     }
 
     pub(super) fn change_lane<T>(&mut self, place: &Place, change: impl FnOnce(&mut LaneState) -> T) {

@@ -84,6 +84,9 @@ pub struct Learned {
     pub overall: Pace,
     /// Pace for each recipe.
     pub recipes: BTreeMap<RecipeId, Pace>,
+    /// True if the device's last task of this kind took far too long. Since rules version 11.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub has_overrun: bool,
 }
 
 impl Learned {
@@ -157,11 +160,13 @@ pub(crate) fn learn_from_attempt(kitchen: &mut Kitchen, attempt: &Attempt) {
     variation::learn_reliability(kitchen, &attempt.device, took_ms, 0);
     // Initially, assume that a new device is as fast as the others.
     let others = kitchen.learned.get(&(None, action)).map_or(Pace::default(), |l| l.overall);
+    let new = Learned { overall: Pace { seen: 0, variation: Variation::default(), ..others }, ..Learned::default() };
+    if is_first_overrun(kitchen, &attempt.device, action, permille, &new) {
+        return;
+    }
     for device in [Some(attempt.device.clone()), None] {
         let key = (device, action);
         let before = kitchen.learned.get(&key);
-        let new =
-            Learned { overall: Pace { seen: 0, variation: Variation::default(), ..others }, recipes: BTreeMap::new() };
         let (overall, own) = before.unwrap_or(&new).compute_paces(recipe.as_ref(), permille, kitchen.rules());
         let own = recipe.clone().zip(own);
         let is_same = |before: &Learned| {
@@ -175,9 +180,31 @@ pub(crate) fn learn_from_attempt(kitchen: &mut Kitchen, attempt: &Attempt) {
                 learned.overall = overall;
                 learned.recipes.extend(own);
             }
-            None => kitchen.learned.rows.insert(key, Learned { overall, recipes: own.into_iter().collect() }),
+            None => kitchen
+                .learned
+                .rows
+                .insert(key, Learned { overall, recipes: own.into_iter().collect(), has_overrun: false }),
         }
     }
+}
+
+/// Returns true for a task that took half as long again as the slow ones so far, unless the one before did too. Such a task has hung for a
+/// while. If it counted, the planner would avoid its device, and so never learn that it has recovered. A person's pace does vary that much.
+fn is_first_overrun(kitchen: &mut Kitchen, device: &DeviceId, action: Action, permille: u32, new: &Learned) -> bool {
+    let is_machine = kitchen.devices.get(device).is_some_and(|it| it.facts.kind != crate::DeviceKind::Human);
+    let Some(known) =
+        kitchen.learned.find(device, action).filter(|_| is_machine && kitchen.rules().ignores_single_overruns())
+    else {
+        return false;
+    };
+    let has_overrun = u64::from(permille) > known.overall.p90_ms(1_000) * 3 / 2;
+    if has_overrun == known.has_overrun {
+        return false;
+    }
+    let key = (Some(device.clone()), action);
+    let own = kitchen.learned.get(&key).unwrap_or(new).clone();
+    kitchen.learned.rows.insert(key, Learned { has_overrun, ..own });
+    has_overrun
 }
 
 /// Returns the expected duration of an action on this device, averaged over all recipes. If the device has never completed the action,

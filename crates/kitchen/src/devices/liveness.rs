@@ -135,6 +135,7 @@ pub(super) fn handle_startup(kitchen: &mut Kitchen, id: &DeviceId) {
         device.recovery = Recovery::Clearing;
     }
     work::mark_attempts_unknown(kitchen, id, None);
+    work::take_places_at_startup(kitchen, id);
     remake_held_pizzas(kitchen, id);
     discard_baking_pizzas(kitchen, id);
     for pizza in kitchen.attempts.ids_on(id).into_iter().map(|attempt| attempt.task.pizza) {
@@ -157,6 +158,13 @@ pub(super) fn handle_reboot(kitchen: &mut Kitchen, id: &DeviceId) {
     }
     remake_held_pizzas(kitchen, id);
     discard_baking_pizzas(kitchen, id);
+    // Only the oven's adapter may have restarted, while the heat stayed on.
+    let is_oven = kitchen.devices.get(id).is_some_and(|device| device.facts.can(crate::Action::Bake));
+    for (slot, _, content) in super::recall::list_recalled(kitchen) {
+        if is_oven && slot.device == *id && content.is_some() {
+            work::cut_heat(kitchen, &slot);
+        }
+    }
     if let Some(device) = kitchen.devices.get_mut(id) {
         device.recovery = Recovery::Clearing;
         device.starts_up = false;
@@ -205,6 +213,7 @@ pub(super) fn end_work_of_retired_device(kitchen: &mut Kitchen, id: &DeviceId) {
     for lane in device.lanes.values_mut() {
         lane.content = None;
         lane.ride = None;
+        lane.recalled = None;
     }
     for incident in blocked {
         people::close_incident(kitchen, incident, Ending::DeviceRetired);

@@ -10,6 +10,7 @@ mod complaints;
 pub mod control;
 pub mod device;
 mod directives;
+mod discards;
 mod discipline;
 pub mod escalations;
 mod lanes;
@@ -18,11 +19,13 @@ mod liveness;
 pub mod paths;
 mod pauses;
 pub mod programs;
+mod recall;
 mod reports;
 mod sensors;
 mod suspicion;
 mod temperature;
 mod topping_line;
+mod twins;
 pub mod variation;
 
 // Entry points for other folders.
@@ -38,6 +41,7 @@ pub(crate) use control::{
     update_control_incident,
 };
 pub(crate) use directives::{confirm_resume, direct_device, repeat_resumes};
+pub(crate) use discards::{count_discard, is_stuck_in_lane};
 pub(crate) use discipline::{
     end_expired_waits, end_quarantine, forget_item_failures, quarantine, record_failure, record_refusal,
 };
@@ -49,21 +53,23 @@ pub(crate) use liveness::{
 pub(crate) use paths::{find_available_paths, find_paths, has_layout};
 pub(crate) use pauses::{Pauses, forget_pauses};
 pub(crate) use programs::{begin_changeover, find_program, record_program};
+pub(crate) use recall::{recall_loaded_pizza, review_recalled_pizzas};
 pub(crate) use reports::{record_facts, record_report, resume_found_pizza};
 pub(crate) use sensors::{
     SETTLE_MS, Sensors, expect_reading, expect_readings, is_unsettled, postpone_dispute, review_sensors,
 };
-pub(crate) use suspicion::{Unproven, is_doubtful, is_overrunning};
+pub(crate) use suspicion::{Unproven, is_doubtful, is_overrunning, time_probations};
 pub(crate) use temperature::{
     find_chamber_dc, find_temperature_fault, is_in_cold_oven, is_temperature_news, restart_preheating,
     review_temperatures,
 };
 pub(crate) use topping_line::{enter_line, is_behind_another, is_out_of_order, measure_until_entry, restart_interval};
+pub(crate) use twins::review_twins;
 
 use crate::DeviceId;
 use crate::table::{Table, owns_rows};
 
-use device::{Device, LaneState, Recovery};
+use device::{Device, LaneState, Position, Recovery};
 
 /// The devices that have announced themselves.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -81,11 +87,18 @@ impl Devices {
             device.lanes.values_mut().for_each(|lane| *lane = LaneState::default());
             device.rev = 0;
             device.program = None;
+            device.position = Position::Unstated;
             device.cleaning.iter_mut().for_each(|cleaning| cleaning.incident = None);
             (device.fence, device.uncontrolled) = (crate::Epoch(0), None);
             if matches!(device.recovery, Recovery::SelfTest(_)) {
                 device.recovery = Recovery::Clearing;
             }
+        }
+    }
+
+    pub(crate) fn set_position(&mut self, id: &DeviceId, position: Position) {
+        if self.get(id).is_some_and(|robot| robot.position != position) {
+            self.get_mut(id).expect("it was looked up above").position = position;
         }
     }
 

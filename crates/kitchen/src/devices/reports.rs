@@ -1,9 +1,9 @@
 //! Records the facts and reports that devices send. Each report contains the complete state of its device, so only the latest one
 //! matters. Reports with lower revision numbers are ignored.
 
-use super::{belt, control, directives, discipline, liveness};
+use super::{belt, control, directives, discipline, liveness, recall, twins};
 use crate::command::{Life, Reply};
-use crate::device::{Device, Facts, Standing};
+use crate::device::{Device, Facts, Position, Standing};
 use crate::event::Event;
 use crate::ids::DeviceId;
 use crate::incident::Question;
@@ -63,6 +63,7 @@ pub(crate) fn record_facts(kitchen: &mut Kitchen, id: &DeviceId, facts: &Facts) 
                 device.lanes.entry(lane).or_default().busy = state.busy;
             }
             kitchen.devices.insert(device);
+            work::doubt_newcomer(kitchen, id);
             kitchen.event(Event::DeviceAnnounced { device: id.clone() });
             discipline::announce_change(kitchen, id, DeviceReason::Announced);
             Ok(Reply::Done)
@@ -93,13 +94,17 @@ pub(crate) fn record_report(
         }
     } else if device.former_boots.contains(&report.boot) {
         report.tasks.iter().for_each(|task| work::accept_late_rejection(kitchen, task));
-        return Ok(handle_earlier_boot_report(kitchen, id));
+        return Ok(twins::handle_earlier_boot_report(kitchen, id));
     }
     if control::record_control(kitchen, id, report, foreign) {
         return Ok(Reply::Done);
     }
     let rebooted = known_boot.is_some_and(|boot| boot != report.boot);
+    if rebooted {
+        recall::recall_pizzas(kitchen, id);
+    }
     record_condition(kitchen, id, report);
+    recall::name_reported_objects(kitchen, id);
     super::pauses::record_pause(kitchen, id, report);
     let started_up = kitchen.devices.get(id).is_some_and(|d| d.starts_up);
     if (rebooted || started_up) && report.mode == Mode::Startup && kitchen.rules().awaits_startup() {
@@ -123,22 +128,6 @@ pub(crate) fn record_report(
     Ok(Reply::Done)
 }
 
-/// Handles a report that carries an earlier boot ID. A single report of this kind may simply have been delayed. Two within a minute
-/// indicate that two devices are using the same device ID.
-fn handle_earlier_boot_report(kitchen: &mut Kitchen, id: &DeviceId) -> Reply {
-    let now = kitchen.now();
-    let Some(device) = kitchen.devices.get_mut(id) else { return Reply::Unchanged };
-    device.flips.retain(|at| at + 60_000 > now);
-    device.flips.push(now);
-    if device.flips.len() < 2 || device.quarantine.is_some_and(|q| q.until.is_none()) {
-        return Reply::Unchanged;
-    }
-    device.quarantine = Some(crate::device::Quarantine { until: None });
-    people::raise_incident(kitchen, Question::TwinDevices { device: id.clone() }, None);
-    discipline::announce_change(kitchen, id, DeviceReason::Twin);
-    Reply::Done
-}
-
 fn record_condition(kitchen: &mut Kitchen, id: &DeviceId, report: &Report) {
     let device = kitchen.devices.get_mut(id).expect("the caller looked it up");
     let was_live = device.life == Life::Live;
@@ -159,6 +148,9 @@ fn record_condition(kitchen: &mut Kitchen, id: &DeviceId, report: &Report) {
     device.hoppers.clone_from(&report.hoppers);
     device.chamber_c = report.chamber_c.filter(|_| device.facts.can(crate::Action::Bake));
     device.life = Life::Live;
+    if device.position != Position::Overruled {
+        device.position = Position::Unstated;
+    }
     for state in device.lanes.values_mut() {
         state.content = None;
     }

@@ -42,6 +42,16 @@ impl Sensors {
         self.rows.clear();
     }
 
+    /// Returns true if a motion of this device has succeeded within the last `SETTLE_MS`.
+    pub(crate) fn has_just_moved(&self, device: &DeviceId, now: Millis) -> bool {
+        self.iter().any(|(place, expectation)| place.device == *device && now < expectation.until)
+    }
+
+    /// Returns true if a lane's object is only assumed, because its sensor has yet to see it.
+    pub(super) fn is_assumed(&self, place: &Place) -> bool {
+        self.get(place).is_some_and(|expectation| expectation.is_assumed)
+    }
+
     /// Notes that a report has replaced the contents of a device's lanes.
     pub(super) fn note_report(&mut self, device: &DeviceId) {
         let assumed = self.iter().filter(|(place, expectation)| place.device == *device && expectation.is_assumed);
@@ -67,11 +77,14 @@ pub(crate) fn is_unsettled(kitchen: &Kitchen, place: &Place) -> bool {
 /// Notes the readings that the end of an attempt should lead to. After a failure, the kitchen expects nothing, and trusts the sensors.
 pub(crate) fn expect_readings(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
     let (id, job) = (attempt.id.task.pizza, attempt.id.task.job);
+    // A recalled name is only a guess, and does not prove that the slot is empty.
+    let is_guess = kitchen.devices.lane(attempt.lane()).is_some_and(|lane| lane.recalled.is_some());
+    let is_in_gripper = kitchen.devices.holds(attempt.lane(), id) && !is_guess;
     let expected: &[Option<PizzaId>] = match (job, outcome) {
         (Job::Bake | Job::InspectPrep | Job::InspectBake | Job::InspectFinish, _) | (_, Outcome::NotStarted(_)) => {
             return;
         }
-        (Job::Unload, _) if kitchen.devices.holds(attempt.lane(), id) => &[Some(id), None],
+        (Job::Unload, _) if is_in_gripper => &[Some(id), None],
         (_, Outcome::Failed(_) | Outcome::Vanished(_)) => &[],
         (Job::Prep | Job::Pick | Job::Unload | Job::Fetch, Outcome::Succeeded(_)) => &[Some(id), None],
         (Job::Load, Outcome::Succeeded(_)) => &[None, Some(id)],

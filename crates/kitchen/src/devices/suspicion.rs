@@ -6,13 +6,17 @@
 use crate::table::{Table, owns_rows};
 use crate::{
     Action, Attempt, Device, DeviceId, DeviceKind, Incident, Kitchen, Life, Millis, Pizza, PizzaId, PizzaState, Place,
-    Question,
+    Question, schedule,
 };
 
 /// Allowance for late reports, on top of one and a half times a task's expected duration.
 const OVERRUN_MARGIN_MS: Millis = 2_000;
 
-/// The robots that have not unloaded a pizza since they last failed, with the time of that failure.
+/// Time after which a robot that has lost its trial pizza gets another, although no person has come. Each try may cost a pizza and a slot.
+const BENCH_MS: Millis = 300_000;
+
+/// The robots that have not unloaded a pizza since they failed, with the time at which that probation began. Before rules version 11, each
+/// further failure renewed the time.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Unproven {
     rows: Table<DeviceId, Millis>,
@@ -28,7 +32,9 @@ impl Unproven {
 
 /// Notes that a device has failed or refused a task.
 pub(super) fn doubt_robot(kitchen: &mut Kitchen, id: &DeviceId) {
-    if kitchen.rules().doubts_robots() && kitchen.devices.get(id).is_some_and(|robot| robot.facts.can(Action::Unload)) {
+    let is_unloader = kitchen.devices.get(id).is_some_and(|robot| robot.facts.can(Action::Unload));
+    let has_begun = kitchen.rules().ends_probations() && kitchen.unproven.contains(id);
+    if kitchen.rules().doubts_robots() && is_unloader && !has_begun {
         kitchen.unproven.rows.insert(id.clone(), kitchen.now());
     }
 }
@@ -49,17 +55,52 @@ pub(crate) fn is_doubtful(kitchen: &Kitchen, robot: &Device, loading: Option<Piz
             || (robot.facts.kind != DeviceKind::Human && is_overrunning(kitchen, robot, kitchen.now()))
             || (kitchen.unproven.contains(&robot.id)
                 && (kitchen.pizzas.list_active().any(is_on_trial)
-                    || list_removals(kitchen, robot).next().is_some()
+                    || list_removals(kitchen, robot).any(|slot| is_left_to_robots(kitchen, slot))
                     || may_have_missed_pizza(kitchen, robot))))
 }
 
-/// Returns true if a robot has failed, and a person has been asked about a pizza that it left in an oven or let fall off a belt. Another
-/// trial would only fill the next oven, or drop the next pizza.
+/// Returns true if a robot on probation must first take this pizza out, which tests it without risking another.
+fn is_left_to_robots(kitchen: &Kitchen, slot: &Place) -> bool {
+    !kitchen.rules().ends_probations()
+        || !(kitchen.removals.is_asked(slot)
+            || schedule::is_off_limits(kitchen, slot)
+            || schedule::access::stays_at_exit(kitchen, slot))
+}
+
+/// Returns true if a robot on probation has left a pizza in an oven or let one fall off a belt, and a person has been asked about it.
+/// Another trial would only fill the next oven, or drop the next pizza.
 pub(super) fn awaits_person(kitchen: &Kitchen, robot: &Device) -> bool {
-    let is_fall = |incident: &Incident| matches!(&incident.question, Question::PizzaFell { device } if robot.facts.layout.reaches(device));
+    if kitchen.rules().ends_probations() {
+        return find_bench_end(kitchen, robot).is_some();
+    }
     kitchen.unproven.contains(&robot.id)
         && (list_removals(kitchen, robot).any(|slot| kitchen.removals.is_asked(slot))
-            || kitchen.incidents.open().any(is_fall))
+            || list_falls(kitchen, robot).next().is_some())
+}
+
+/// Returns the future time at which a benched robot gets its next trial. Only the losses of its own probation count against it.
+fn find_bench_end(kitchen: &Kitchen, robot: &Device) -> Option<Millis> {
+    let began_at = *kitchen.unproven.get(&robot.id)?;
+    let left = list_removals(kitchen, robot)
+        .filter(|slot| kitchen.removals.is_asked(slot) && !schedule::access::stays_at_exit(kitchen, slot))
+        .filter_map(|slot| kitchen.removals.get(slot)?.find_loss_since(began_at));
+    let fallen = list_falls(kitchen, robot).map(|incident| incident.raised_at).filter(|at| *at >= began_at);
+    left.chain(fallen).map(|lost_at| lost_at + BENCH_MS).max().filter(|ends_at| *ends_at > kitchen.now())
+}
+
+/// Sets a timer for the next trial of each benched robot.
+pub(crate) fn time_probations(kitchen: &mut Kitchen) {
+    let robots = kitchen.unproven.keys().filter_map(|id| kitchen.devices.get(id));
+    let ends = robots.filter(|_| kitchen.rules().ends_probations()).filter_map(|robot| find_bench_end(kitchen, robot));
+    if let Some(at) = ends.min() {
+        schedule::replan_in(kitchen, at - kitchen.now());
+    }
+}
+
+fn list_falls<'k>(kitchen: &'k Kitchen, robot: &'k Device) -> impl Iterator<Item = &'k Incident> {
+    let is_fall =
+        |question: &Question| matches!(question, Question::PizzaFell { device } if robot.facts.layout.reaches(device));
+    kitchen.incidents.open().filter(move |incident| is_fall(&incident.question))
 }
 
 /// Returns true if a pizza is gone from one of the robot's belts, and the kitchen is still waiting for the sensors to confirm that it fell.

@@ -37,6 +37,7 @@ pub(crate) fn check_epoch(kitchen: &Kitchen, entry: &Entry) -> Result<(), Denial
         | Command::RecordFacts { .. }
         | Command::RecordReport { .. }
         | Command::RecordClearReport { .. }
+        | Command::RecordUnclearReport { .. }
         | Command::NoteStandstill { .. }
         | Command::JudgeDevice { .. }
         | Command::DeadlinesDue
@@ -58,6 +59,7 @@ pub(crate) fn check_epoch(kitchen: &Kitchen, entry: &Entry) -> Result<(), Denial
         | Command::HoldZone { .. }
         | Command::DirectDevice { .. }
         | Command::DecideIncident { .. }
+        | Command::ClaimIncident { .. }
         | Command::RemakePizza { .. }
         | Command::AddToken { .. }
         | Command::RevokeToken { .. }

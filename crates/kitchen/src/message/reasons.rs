@@ -127,6 +127,8 @@ pub(crate) enum Ending {
     LaneEmpty,
     #[error("the device is gone")]
     DeviceRetired,
+    #[error("only one device uses the ID now")]
+    TwinSilent,
     #[error("it no longer applies to any device")]
     DevicesControlled,
     #[error("one incident now covers all such devices")]

@@ -220,6 +220,7 @@ fn describe(command: &Command) -> Option<Description> {
         Command::DecideIncident { incident, decision, .. } => {
             Some(("decide_incident", format!("incidents/{incident}"), Some(describe_decision(decision))))
         }
+        Command::ClaimIncident { incident } => plain("claim_incident", format!("incidents/{incident}")),
         Command::RemakePizza { pizza, .. } => plain("remake_pizza", format!("pizzas/{pizza}")),
         Command::AddToken { new, .. } => {
             let detail = Detail::Token { name: new.name.clone(), role: new.role };
@@ -245,6 +246,7 @@ fn describe(command: &Command) -> Option<Description> {
         | Command::RecordFacts { .. }
         | Command::RecordReport { .. }
         | Command::RecordClearReport { .. }
+        | Command::RecordUnclearReport { .. }
         | Command::NoteStandstill { .. }
         | Command::JudgeDevice { .. }
         | Command::DeadlinesDue

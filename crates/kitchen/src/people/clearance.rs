@@ -89,7 +89,8 @@ fn is_robot(device: &Device) -> bool {
         && device.standing != Standing::Retired
 }
 
-fn works_at(kitchen: &Kitchen, robot: &Device, station: &DeviceId) -> bool {
+/// Returns true if the robot can reach into this oven, shelf or station, or is that device.
+pub(crate) fn works_at(kitchen: &Kitchen, robot: &Device, station: &DeviceId) -> bool {
     let reaches = |action| robot.facts.can_at(action, station);
     match kitchen.devices.get(station) {
         Some(oven) if oven.facts.can(Action::Bake) => reaches(Action::Load) || reaches(Action::Unload),

@@ -90,6 +90,7 @@ pub enum Question {
     /// A robot has stopped during a transfer, and may still be in its place. Since rules version 10.
     RobotInTheWay {
         robot: DeviceId,
+        /// The robot's own gripper if it may be in any place that it reaches.
         place: Place,
         /// True if the kitchen still sends the robot home as soon as it can. Staff are then told to keep away from it.
         may_go_home: bool,
@@ -179,6 +180,9 @@ impl Question {
                 };
                 format!("{said}. The slot is blocked. Check and empty it, then choose `lane_clear`")
             }
+            Self::RobotInTheWay { robot, place, .. } if place.device == *robot => format!(
+                "{robot} may be inside an oven, a shelf or a station. Look, and move it out if it is. Then choose `resolved`"
+            ),
             Self::RobotInTheWay { robot, place, may_go_home: false } => {
                 format!("{robot} has stopped, and may still be in {place}. Move it out, then choose `resolved`")
             }
@@ -289,6 +293,9 @@ pub struct Incident {
     /// The latest photo of a pizza that must be judged. Since rules version 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub photo: Option<crate::Photo>,
+    /// True while no person has said that they will reach in. Only in a guarded cell, since rules version 11.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub awaits_claim: bool,
 }
 
 /// Resolution of an incident.

@@ -25,6 +25,7 @@ pub(crate) fn raise_incident(kitchen: &mut Kitchen, question: Question, decides_
         id,
         subject: find_subject(kitchen, &question),
         photo: find_photo(kitchen, &question),
+        awaits_claim: super::claims::must_be_claimed(kitchen, &question),
         question,
         raised_at: kitchen.now(),
         raised_wall: kitchen.wall(),

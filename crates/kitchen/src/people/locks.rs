@@ -2,7 +2,8 @@
 //!
 //! A station is a whole device or shelf. The kitchen locks one by itself only if that costs no food, because the station can't work
 //! anyway. Any other station must be put on hold by a person. A lock lasts until the question is answered, even if a robot could do the job
-//! by then: the person's hands may already be inside. `clearance` tells staff which case applies.
+//! by then: the person's hands may already be inside. `clearance` tells staff which case applies. In a guarded cell, `claims` delays
+//! the lock.
 //!
 //! A lock is not a safety function. It only stops the kitchen from sending robots.
 
@@ -11,10 +12,12 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::table::{Table, owns_rows};
-use crate::{Action, Content, Device, DeviceId, Kitchen, Millis, Op, Place, Question, devices, schedule, work};
+use crate::{
+    Action, Content, Device, DeviceId, Incident, Kitchen, Millis, Op, Place, Question, devices, schedule, work,
+};
 
 /// Time for a person to step back, after a sensor has reported the station as empty.
-const STEP_BACK_MS: Millis = 5_000;
+pub(crate) const STEP_BACK_MS: Millis = 5_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -44,7 +47,8 @@ pub(crate) fn review_locks(kitchen: &mut Kitchen) {
     if !kitchen.rules().locks_stations() {
         return;
     }
-    let open = kitchen.incidents.open().filter_map(|i| Some((find_lockable(&i.question)?.clone(), i.id)));
+    super::claims::review_claims(kitchen);
+    let open = kitchen.incidents.open().filter_map(|i| Some((find_lockable(i)?.clone(), i.id)));
     let asked: BTreeMap<DeviceId, u64> = open.collect();
     for station in kitchen.locks.keys().filter(|id| !asked.contains_key(*id)).cloned().collect::<Vec<_>>() {
         end_lock(kitchen, station);
@@ -58,9 +62,10 @@ pub(crate) fn review_locks(kitchen: &mut Kitchen) {
 }
 
 /// A belt from which pizzas have fallen, and a device that is cleaned in use, keep working until a person stops them.
-fn find_lockable(question: &Question) -> Option<&DeviceId> {
-    let keeps_working = matches!(question, Question::PizzaFell { .. } | Question::Cleaning { is_drained: false, .. });
-    question.find_station().filter(|_| !keeps_working)
+pub(crate) fn find_lockable(incident: &Incident) -> Option<&DeviceId> {
+    let keeps_working =
+        matches!(incident.question, Question::PizzaFell { .. } | Question::Cleaning { is_drained: false, .. });
+    incident.find_attended_station().filter(|_| !keeps_working)
 }
 
 fn end_lock(kitchen: &mut Kitchen, station: DeviceId) {

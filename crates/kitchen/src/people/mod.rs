@@ -3,6 +3,7 @@
 pub mod access;
 pub mod audit;
 mod audit_sections;
+mod claims;
 mod clearance;
 mod decisions;
 pub mod holds;
@@ -14,12 +15,13 @@ mod zones;
 
 // Entry points for other folders.
 pub(crate) use audit::{record_removed_allergen, record_request};
-pub(crate) use clearance::find_clearance;
+pub(crate) use claims::{claim_incident, end_waiting};
+pub(crate) use clearance::{find_clearance, works_at};
 pub(crate) use incidents::{
     ask_to_clear, close_cleared_lanes, close_incident, close_incidents_about, close_unanswered, decide_incident,
     raise_incident, raise_once, record_answer,
 };
-pub(crate) use locks::{Locks, check_locks, review_locks};
+pub(crate) use locks::{Locks, STEP_BACK_MS, check_locks, find_lockable, review_locks};
 pub(crate) use reminders::{Escalated, escalate_questions, measure_urgency};
 pub(crate) use zones::hold_zone;
 

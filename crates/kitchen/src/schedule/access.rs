@@ -37,12 +37,15 @@ fn overlap(kitchen: &Kitchen, (a, a_side): (&Place, Side), (b, b_side): (&Place,
 }
 
 /// Returns the grippers of the stopped robots that are in the way.
-fn list_stopped<'k>(
+pub(crate) fn list_stopped<'k>(
     kitchen: &'k Kitchen,
     place: &'k Place,
     side: Side,
 ) -> impl Iterator<Item = (&'k Place, &'k work::Obstruction)> {
-    kitchen.obstructions.iter().filter(move |(_, it)| overlap(kitchen, (&it.place, it.side), (place, side)))
+    kitchen.obstructions.iter().filter(move |(gripper, it)| match it.is_unplaced(gripper) {
+        true => it.may_be_in(kitchen, gripper, &place.device),
+        false => overlap(kitchen, (&it.place, it.side), (place, side)),
+    })
 }
 
 /// Returns the open transfers that are in the way.
@@ -97,16 +100,18 @@ pub(crate) fn stays_at_exit(kitchen: &Kitchen, slot: &Place) -> bool {
     stays_at(kitchen, slot, Side::Exit)
 }
 
-/// Returns the obstructions that keep a device from moving: its own, and for a station, that of a robot in it.
+/// Returns the obstructions that keep a device from moving: its own, and for a station, that of a robot in it. After a restore, each
+/// arm also waits for all others.
 fn list_restraints<'k>(
     kitchen: &'k Kitchen,
     id: &'k DeviceId,
 ) -> impl Iterator<Item = (&'k Place, &'k work::Obstruction)> {
-    let is_station = move || kitchen.devices.get(id).is_some_and(|device| device.facts.is_station());
-    kitchen
-        .obstructions
-        .iter()
-        .filter(move |(gripper, it)| gripper.device == *id || (it.place.device == *id && is_station()))
+    let is = move |test: fn(&crate::Facts) -> bool| kitchen.devices.get(id).is_some_and(|device| test(&device.facts));
+    kitchen.obstructions.iter().filter(move |(gripper, it)| {
+        gripper.device == *id
+            || (it.may_be_in(kitchen, gripper, id) && is(|facts| facts.is_station()))
+            || (it.is_restored && is(|facts| facts.kind.is_robot()))
+    })
 }
 
 /// Returns true if the device must get no task but `home`.

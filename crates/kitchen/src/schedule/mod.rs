@@ -99,7 +99,9 @@ pub(crate) fn settle(kitchen: &mut Kitchen) {
         work::time_holds(kitchen);
         devices::repeat_resumes(kitchen);
         devices::forget_pauses(kitchen);
+        devices::review_twins(kitchen);
         devices::review_sensors(kitchen);
+        devices::review_recalled_pizzas(kitchen);
         // A device that has just been cleaned is locked until here, and the next one needs it as a stand-in.
         people::review_locks(kitchen);
         // A stopped robot leaves first, before any new question could keep it in its place.
@@ -141,6 +143,7 @@ pub(crate) fn settle(kitchen: &mut Kitchen) {
             secure_stations(kitchen);
         }
         devices::test_returned_devices(kitchen);
+        devices::time_probations(kitchen);
         // Instruct any robots that are still idle to unload the pizzas whose bakes are about to end.
         timed_unload::schedule_timed_unloads(kitchen);
         menu::expire_marks(kitchen);

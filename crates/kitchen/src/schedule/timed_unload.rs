@@ -74,12 +74,15 @@ fn ends_on_time(kitchen: &Kitchen, bake: &Attempt) -> bool {
     bake.state == AttemptState::Running && is_start_known && is_punctual
 }
 
-/// Returns true if the robot may unload on a timer. If the robot is lost while it waits, the oven slot stays blocked until the unload
-/// attempt is proven to have ended. Another robot must then unload the pizza. The pizza's window (how long it may stay in the oven
-/// after baking) must be long enough to cover both the wait and that unload.
+/// Returns true if the robot may unload on a timer. The pizza is tied to that robot while it waits. Its window (how long it may stay in the
+/// oven after baking) must therefore cover that wait, and a second unload. Before rules version 11, it also had to cover the robot's time
+/// limit.
 fn may_unload_on_timer(kitchen: &Kitchen, robot: &Device, bake: &Attempt, recipe: &Recipe) -> bool {
-    let watchdog_ms = work::watchdog_ms(kitchen, &robot.id, Action::Unload, recipe.transfer_ms);
-    let rescue_ms = work::proof_ms(kitchen, &robot.id, watchdog_ms, true) + recipe.transfer_ms;
+    let unload_ms = match kitchen.rules().times_unloads_by_recipe() {
+        true => 2 * recipe.transfer_ms,
+        false => work::watchdog_ms(kitchen, &robot.id, Action::Unload, recipe.transfer_ms),
+    };
+    let rescue_ms = work::proof_ms(kitchen, &robot.id, unload_ms, true) + recipe.transfer_ms;
     robot.facts.kind == DeviceKind::AfterOven
         && robot.facts.orphan_ms > 0
         && exits::may_take_exits(kitchen, robot)

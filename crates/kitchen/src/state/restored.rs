@@ -4,9 +4,10 @@
 //! The backup does not contain the work done since it was made, but the devices still remember the IDs of that work. All
 //! unfinished work therefore gets new IDs and starts again. Each open order gets a new number, and each of its pizzas is
 //! made from the beginning. The pizzas left in grippers and ovens no longer belong to an order, and are thrown away (`clearing`).
+//! No arm moves until each is known to be out of the way (`positions`).
 
 use crate::rows::BadRow;
-use crate::{Epoch, Kitchen, enrolment, menu, orders};
+use crate::{Epoch, Kitchen, enrolment, menu, orders, work};
 
 impl Kitchen {
     /// Returns the initial state of a new incarnation whose log continues after `index`. The open orders are renumbered consecutively, and
@@ -35,8 +36,8 @@ impl Kitchen {
         self.refills.clear();
         self.locks.clear();
         self.removals.clear();
-        self.obstructions.restart();
         self.sensors.clear();
         self.devices.forget_work();
+        work::doubt_all_positions(self);
     }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::removals;
 use crate::{
     Action, AttemptState, Device, DeviceId, Job, Kitchen, Millis, Pizza, PizzaId, PizzaState, Place, devices, schedule,
 };
@@ -18,7 +19,7 @@ pub struct UnattendedOven {
 }
 
 pub(crate) fn list_unattended_ovens(kitchen: &Kitchen, now: Millis) -> Vec<UnattendedOven> {
-    let spoiled = kitchen.removals.keys().filter(|slot| kitchen.removals.is_asked(slot));
+    let spoiled = kitchen.removals.keys().filter(|slot| removals::is_out_of_reach(kitchen, slot));
     let mut ovens: BTreeMap<&DeviceId, Option<(Millis, PizzaId, &Place)>> =
         spoiled.map(|slot| (&slot.device, None)).collect();
     for pizza in kitchen.pizzas.list_active().filter(|pizza| is_in_oven(pizza)) {

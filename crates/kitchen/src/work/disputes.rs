@@ -104,6 +104,7 @@ pub(crate) fn clear_oven_of(kitchen: &mut Kitchen, pizza: &Pizza) {
     let is_inside = is_inside && (pizza.state != PizzaState::Baking || kitchen.devices.ride_of(pizza).is_none());
     if let Some(slot) = pizza.oven.as_ref().filter(|slot| is_inside && kitchen.devices.holds(slot, pizza.id)) {
         request_removal(kitchen, pizza.id, slot);
+        removals::note_load(kitchen, pizza, slot);
     }
 }
 
@@ -149,7 +150,7 @@ pub(super) fn heat_off_rejected(kitchen: &mut Kitchen, slot: &Place) {
 }
 
 /// Switches off the heat in a slot, except on a conveyor, where doing so would spoil the other pizzas.
-fn cut_heat(kitchen: &mut Kitchen, slot: &Place) {
+pub(crate) fn cut_heat(kitchen: &mut Kitchen, slot: &Place) {
     if kitchen.devices.conveyor(&slot.device).is_none() {
         send_heat_off(kitchen, slot);
     }

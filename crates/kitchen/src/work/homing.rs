@@ -6,12 +6,12 @@
 use serde::{Deserialize, Serialize};
 
 use super::obstructions::{self, Obstruction};
-use super::{HELD_TOO_LONG, disputes, opening, outcome, stranded_food};
+use super::{HELD_TOO_LONG, disputes, opening, outcome, positions, stranded_food};
 use crate::device::Recovery;
 use crate::message::Ending;
 use crate::{
-    Action, Attempt, AttemptState, Condition, Device, DeviceId, Job, Kitchen, Life, Millis, Mode, Op, Outcome, Params,
-    Place, Question, TaskId, devices, people, schedule,
+    Action, Attempt, AttemptState, Condition, Device, DeviceId, Incident, Job, Kitchen, Life, Millis, Mode, Op,
+    Outcome, Params, Place, Question, TaskId, devices, people, schedule,
 };
 
 /// Number of times that a robot is sent home from one stop, if it refuses, restarts or falls silent each time.
@@ -35,16 +35,22 @@ impl HomeFact {
 
 /// Takes the next step for each robot that may be in the way.
 pub(crate) fn review_obstructions(kitchen: &mut Kitchen) {
+    positions::review_positions(kitchen);
     for gripper in kitchen.obstructions.keys().cloned().collect::<Vec<_>>() {
         let obstruction = kitchen.obstructions.get(&gripper).cloned().expect("it was just listed");
+        if positions::end_when_due(kitchen, &gripper, &obstruction) {
+            continue;
+        }
         stranded_food::watch_pizza(kitchen, &gripper, &obstruction);
         probe_robot(kitchen, &gripper, &obstruction);
-        if find_homing(kitchen, &gripper).is_some() {
+        // A robot that has restarted during `home` may stay in STARTUP, and that attempt then never ends.
+        if find_homing(kitchen, &gripper).is_some() && !may_report_clear(kitchen, &gripper, &obstruction) {
             continue;
         }
         let stations = [&gripper.device, &obstruction.place.device];
         let robot = kitchen.devices.get(&gripper.device).filter(|_| can_go_home(kitchen, &gripper, &obstruction));
         match robot {
+            _ if may_report_clear(kitchen, &gripper, &obstruction) => await_robot(kitchen, &gripper, &obstruction),
             None => tell_staff(kitchen, &gripper, &obstruction),
             Some(robot) if robot.life == Life::Lost || stations.iter().any(|at| expects_hands(kitchen, at)) => {
                 tell_staff(kitchen, &gripper, &obstruction)
@@ -61,7 +67,14 @@ fn find_homing<'k>(kitchen: &'k Kitchen, gripper: &Place) -> Option<&'k Attempt>
     kitchen.attempts.of(TaskId::HOME.pizza).find(|attempt| attempt.lane() == gripper)
 }
 
-fn can_go_home(kitchen: &Kitchen, gripper: &Place, obstruction: &Obstruction) -> bool {
+/// Returns true if the robot has had no chance yet to say that it is clear, because it or the kitchen has just started.
+fn may_report_clear(kitchen: &Kitchen, gripper: &Place, obstruction: &Obstruction) -> bool {
+    let is_starting = |robot: &Device| robot.starts_up && robot.life != Life::Lost;
+    obstruction.is_restored
+        || (kitchen.rules().tracks_idle_arms() && kitchen.devices.get(&gripper.device).is_some_and(is_starting))
+}
+
+pub(super) fn can_go_home(kitchen: &Kitchen, gripper: &Place, obstruction: &Obstruction) -> bool {
     let robot = kitchen.devices.get(&gripper.device);
     obstruction.homings_left > 0 && robot.is_some_and(|robot| robot.facts.home.is_some() && robot.is_installed())
 }
@@ -75,9 +88,20 @@ fn is_ready(kitchen: &Kitchen, robot: &Device) -> bool {
 
 /// Returns true if a person is asked to reach into a station. A request to empty an oven can be withdrawn, unless it has locked the oven.
 fn expects_hands(kitchen: &Kitchen, station: &DeviceId) -> bool {
-    let mut questions = kitchen.incidents.open().map(|incident| &incident.question);
-    kitchen.locks.contains(station)
-        || questions.any(|it| it.find_station() == Some(station) && !matches!(it, Question::RemoveFromOven { .. }))
+    let find_station = match kitchen.rules().homes_in_working_stations() {
+        true => people::find_lockable,
+        false => Incident::find_attended_station,
+    };
+    let mut requests = kitchen.incidents.open().filter(|incident| find_station(incident) == Some(station));
+    kitchen.locks.contains(station) || requests.any(|it| !matches!(it.question, Question::RemoveFromOven { .. }))
+}
+
+impl Kitchen {
+    /// Returns true if a stopped robot would go home, but must wait for a person's work in its place or at its gripper.
+    pub fn awaits_hands(&self, robot: &DeviceId) -> bool {
+        let place = self.obstructions.find_place(robot);
+        place.is_some_and(|place| expects_hands(self, &place.device) || expects_hands(self, robot))
+    }
 }
 
 /// A robot answers a cancellation by listing the attempt, even if it has never heard of it (rule R2.9).
@@ -92,7 +116,9 @@ fn probe_robot(kitchen: &mut Kitchen, gripper: &Place, obstruction: &Obstruction
 
 fn send_home(kitchen: &mut Kitchen, gripper: &Place, obstruction: &Obstruction) {
     let place = &obstruction.place;
-    let requests = kitchen.incidents.open().filter(|incident| incident.question.find_station() == Some(&place.device));
+    let is_removal =
+        |it: &Question| matches!(it, Question::RemoveFromOven { place: slot, .. } if slot.device == place.device);
+    let requests = kitchen.incidents.open().filter(|incident| is_removal(&incident.question));
     for incident in requests.map(|incident| incident.id).chain(obstruction.incident).collect::<Vec<_>>() {
         people::close_incident(kitchen, incident, Ending::RobotSentHome);
     }
@@ -118,9 +144,11 @@ pub(super) fn find_limit_ms(kitchen: &Kitchen, robot: &DeviceId, planned_ms: Mil
     declared.map_or(0, |home| home.max_ms).max(2 * planned_ms + 2_000)
 }
 
-/// Tells staff if the robot is not ready within `PATIENCE_MS`. A hold of the whole kitchen resets that timer.
+/// Tells staff if the robot is not ready within `PATIENCE_MS`. A hold of the whole kitchen resets that timer, except after a
+/// restore, when staff should check the arms before they resume.
 fn await_robot(kitchen: &mut Kitchen, gripper: &Place, obstruction: &Obstruction) {
-    let since = (!kitchen.holds.covers_zone("")).then(|| obstruction.waits_since.unwrap_or(kitchen.now()));
+    let is_timed = !kitchen.holds.covers_zone("") || obstruction.is_restored;
+    let since = is_timed.then(|| obstruction.waits_since.unwrap_or(kitchen.now()));
     if since != obstruction.waits_since {
         kitchen.obstructions.change(gripper, |it| it.waits_since = since);
     }
@@ -153,11 +181,16 @@ fn tell_staff(kitchen: &mut Kitchen, gripper: &Place, obstruction: &Obstruction)
 }
 
 /// Cancels the tasks of stopped robots that have not started: `home` if a person may be in its way by now, and any other task.
+/// Also cancels the transfers to places in which an arm has turned up.
 pub(crate) fn recall_stopped_robots(kitchen: &mut Kitchen) {
     let is_unsafe = |station: &DeviceId| expects_hands(kitchen, station) || schedule::is_on_hold(kitchen, station);
     let must_wait = |attempt: &&Attempt| match kitchen.obstructions.get(attempt.lane()) {
         Some(it) if attempt.id.task.is_home() => is_unsafe(&attempt.device) || is_unsafe(&it.place.device),
-        Some(_) | None => schedule::access::is_immobilized(kitchen, &attempt.device),
+        Some(_) | None => {
+            let mut strays = kitchen.obstructions.iter().filter(|(gripper, it)| it.is_unplaced(gripper));
+            let is_taken = |at: &Place| strays.any(|(gripper, it)| it.may_be_in(kitchen, gripper, &at.device));
+            schedule::access::is_immobilized(kitchen, &attempt.device) || attempt.touches.get(1).is_some_and(is_taken)
+        }
     };
     let waiting = kitchen.attempts.values().filter(|attempt| attempt.started_at.is_none());
     for id in waiting.filter(must_wait).map(|attempt| attempt.id).collect::<Vec<_>>() {
@@ -185,21 +218,25 @@ pub(super) fn after_homing(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &O
     });
 }
 
-/// Returns true if the robot is going home, or is expected to go soon.
+/// Returns true if the robot is going home, or is expected to go or to report that it is clear soon.
 pub(crate) fn is_leaving(kitchen: &Kitchen, gripper: &Place, obstruction: &Obstruction) -> bool {
     obstruction.incident.is_none()
-        && can_go_home(kitchen, gripper, obstruction)
-        && find_homing(kitchen, gripper).is_none_or(|homing| homing.state != AttemptState::Unknown)
+        && (obstruction.ends_at.is_some()
+            || may_report_clear(kitchen, gripper, obstruction)
+            || (can_go_home(kitchen, gripper, obstruction)
+                && find_homing(kitchen, gripper).is_none_or(|homing| homing.state != AttemptState::Unknown)))
 }
 
 /// Returns true if a request to reach into this station or robot would keep a robot from going home.
 pub(crate) fn awaits_homing(kitchen: &Kitchen, station: &DeviceId) -> bool {
-    let mut here =
-        kitchen.obstructions.iter().filter(|(gripper, it)| [gripper, &it.place].iter().any(|at| at.device == *station));
+    let mut here = kitchen
+        .obstructions
+        .iter()
+        .filter(|(gripper, it)| gripper.device == *station || it.may_be_in(kitchen, gripper, station));
     here.any(|(gripper, it)| is_leaving(kitchen, gripper, it))
 }
 
-/// Returns true if one of this oven's unloaders supports `home` and is recovering from a restart.
+/// Returns true if one of this oven's unloaders supports `home` and is recovering from a restart. Used before rules version 11.
 pub(super) fn awaits_restart(kitchen: &Kitchen, oven: &DeviceId) -> bool {
     kitchen.devices.values().any(|robot| {
         robot.facts.home.is_some()

@@ -20,6 +20,7 @@ mod opening;
 pub mod outbox;
 mod outcome;
 mod picks;
+mod positions;
 mod removals;
 mod rescues;
 mod shelves;
@@ -31,7 +32,8 @@ pub(crate) use burning::{compute_report_grace_ms, discard_reported_overdue, note
 pub(crate) use danger::list_unattended_ovens;
 pub(crate) use deadline::{cancel_expired_unloads, extend_report_deadlines, handle_deadlines, next_deadline};
 pub(crate) use disputes::{
-    clear_oven_of, close_emptied_ovens, cut_all_heat, dispute_if_undetected, is_block_resolved, request_removal,
+    clear_oven_of, close_emptied_ovens, cut_all_heat, cut_heat, dispute_if_undetected, is_block_resolved,
+    request_removal,
 };
 pub(crate) use doubt::{mark_attempts_unknown, proof_ms};
 pub(crate) use gates::{accept_late_rejection, pass_gates, record_verdict};
@@ -39,10 +41,11 @@ pub(crate) use held::{mark_held_attempts, time_holds};
 pub(crate) use homing::{awaits_homing, is_leaving, recall_stopped_robots, review_obstructions};
 pub(crate) use merge::{merge_results, merge_tasks};
 pub(crate) use observations::record_observation;
-pub(crate) use obstructions::{Obstruction, Obstructions, confirm_clear, note_late_ends, record_clear_report};
+pub(crate) use obstructions::{Obstruction, Obstructions, confirm_clear, note_late_ends, take_places_at_startup};
 pub(crate) use opening::{Start, build_start, instruct, open_attempt, watchdog_ms};
 pub(crate) use outcome::{end_attempt, record_overtaken, request_cancel};
 pub(crate) use picks::begin_pick;
+pub(crate) use positions::{doubt_all_positions, doubt_newcomer, record_clear_report, record_unclear_report};
 pub(crate) use removals::{Removals, review_removals};
 pub(crate) use rescues::{
     ask_about_rescue, give_up_rescue, is_taken_out, is_with_staff, note_baked_inside, pack_by_hand,

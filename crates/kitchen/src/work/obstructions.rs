@@ -5,18 +5,19 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{homing, stranded_food};
-use crate::message::{Denial, Ending};
+use super::{homing, outcome, positions, stranded_food};
+use crate::device::Position;
+use crate::message::Ending;
 use crate::schedule::access::Side;
 use crate::table::{Table, owns_rows};
 use crate::{
-    Attempt, AttemptId, DeviceId, Kitchen, Millis, Mode, Outcome, PizzaId, Place, Question, Reply, Report, TaskState,
-    devices, people,
+    Attempt, AttemptId, DeviceId, Kitchen, Millis, Outcome, PizzaId, Place, Question, Report, TaskId, TaskState, people,
 };
 
 /// A robot that may be standing in a place.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Obstruction {
+    /// The robot's own gripper if it may be in any place that it reaches (`positions`).
     pub place: Place,
     pub side: Side,
     /// The pizza of the transfer that was interrupted.
@@ -33,6 +34,50 @@ pub(crate) struct Obstruction {
     pub incident: Option<u64>,
     /// Requests to reach into the place, which wait until the robot has gone home. There is at most one of each kind.
     pub postponed: Vec<Question>,
+    /// True if the only reason is that the kitchen has been restored from a backup.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub is_restored: bool,
+    /// True once a person has said that the robot is out, while its sensor said otherwise. Since rules version 11.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub is_disputed: bool,
+    /// Kitchen time at which the obstruction ends, once a sensor has closed its question. Since rules version 11.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ends_at: Option<Millis>,
+}
+
+impl Obstruction {
+    /// Returns the obstruction of an arm whose place is unknown.
+    pub(super) fn anywhere(gripper: &Place, pizza: Option<PizzaId>, now: Millis, is_restored: bool) -> Self {
+        Self {
+            place: gripper.clone(),
+            side: Side::Exit,
+            pizza: pizza.unwrap_or(TaskId::HOME.pizza),
+            transfer_ms: 0,
+            due_at: now,
+            unreported: None,
+            homings_left: 0,
+            waits_since: None,
+            incident: None,
+            postponed: Vec::new(),
+            is_restored,
+            is_disputed: false,
+            ends_at: None,
+        }
+    }
+
+    pub(crate) fn is_unplaced(&self, gripper: &Place) -> bool {
+        self.place.device == gripper.device
+    }
+
+    /// Returns true if the arm may be in this oven, shelf or station.
+    pub(crate) fn may_be_in(&self, kitchen: &Kitchen, gripper: &Place, station: &DeviceId) -> bool {
+        let reaches = || kitchen.devices.get(&gripper.device).is_some_and(|it| people::works_at(kitchen, it, station));
+        self.place.device == *station || (self.is_unplaced(gripper) && reaches())
+    }
+
+    pub(crate) fn find_pizza(&self) -> Option<PizzaId> {
+        Some(self.pizza).filter(|pizza| *pizza != TaskId::HOME.pizza)
+    }
 }
 
 /// An attempt that the kitchen has ended without its robot. The next reports may be older than that attempt.
@@ -60,24 +105,19 @@ impl Obstructions {
         self.iter().find(|(gripper, _)| gripper.device == *robot).map(|(_, it)| &it.place)
     }
 
-    /// Keeps the places taken after a restore, which drops their questions. The backup does not say where a robot has been since, so a
-    /// person must look.
-    pub(crate) fn restart(&mut self) {
-        for gripper in self.keys().cloned().collect::<Vec<_>>() {
-            self.change(&gripper, |it| {
-                it.incident = None;
-                it.unreported = None;
-                it.homings_left = 0;
-                it.postponed.clear();
-            });
-        }
+    pub(super) fn clear(&mut self) {
+        self.rows.clear();
+    }
+
+    pub(super) fn insert(&mut self, gripper: Place, obstruction: Obstruction) {
+        self.rows.insert(gripper, obstruction);
     }
 
     pub(super) fn change<T>(&mut self, gripper: &Place, change: impl FnOnce(&mut Obstruction) -> T) -> Option<T> {
         self.rows.get_mut(gripper).map(change)
     }
 
-    fn list_grippers(&self, robot: &DeviceId) -> Vec<Place> {
+    pub(super) fn list_grippers(&self, robot: &DeviceId) -> Vec<Place> {
         self.keys().filter(|gripper| gripper.device == *robot).cloned().collect()
     }
 }
@@ -94,6 +134,7 @@ pub(super) fn take_place(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Out
     if !may_be_inside || kitchen.devices.get(&attempt.device).is_some_and(|device| !device.facts.kind.is_robot()) {
         return;
     }
+    let known = kitchen.obstructions.get(attempt.lane()).filter(|_| kitchen.rules().tracks_idle_arms()).cloned();
     let obstruction = Obstruction {
         place: place.clone(),
         side: Side::of(attempt.id.task.job),
@@ -101,12 +142,21 @@ pub(super) fn take_place(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Out
         transfer_ms: attempt.typ_ms,
         due_at: attempt.started_at.unwrap_or(attempt.opened_at) + attempt.typ_ms,
         unreported: find_unreported_end(kitchen, attempt, outcome),
-        homings_left: homing::HOMINGS_MAX,
-        waits_since: None,
-        incident: None,
-        postponed: Vec::new(),
+        ends_at: None,
+        ..known.unwrap_or_else(|| Obstruction {
+            homings_left: homing::HOMINGS_MAX,
+            ..Obstruction::anywhere(attempt.lane(), None, 0, false)
+        })
     };
-    kitchen.obstructions.rows.insert(attempt.lane().clone(), obstruction);
+    kitchen.obstructions.insert(attempt.lane().clone(), obstruction);
+}
+
+/// Takes the places of a restarted robot's transfers at once. Those stay open while it starts up, which may never end.
+pub(crate) fn take_places_at_startup(kitchen: &mut Kitchen, robot: &DeviceId) {
+    let open = kitchen.attempts.values().filter(|it| it.device == *robot && kitchen.rules().tracks_idle_arms());
+    for attempt in open.cloned().collect::<Vec<_>>() {
+        take_place(kitchen, &attempt, &Outcome::Vanished("REBOOTED".to_owned()));
+    }
 }
 
 fn has_begun(attempt: &Attempt) -> bool {
@@ -145,31 +195,39 @@ pub(crate) fn note_late_ends(kitchen: &mut Kitchen, robot: &DeviceId, report: &R
     }
 }
 
-/// Records a report in which a robot says that it is clear. That counts only if the report is newer than the robot's last motion.
-pub(crate) fn record_clear_report(kitchen: &mut Kitchen, id: &DeviceId, report: &Report) -> Result<Reply, Denial> {
-    let mut reply = devices::record_report(kitchen, id, report, None)?;
-    let is_latest = kitchen.devices.get(id).is_some_and(|robot| {
-        robot.boot == Some(report.boot) && robot.rev == report.rev && robot.uncontrolled.is_none()
-    });
-    if !is_latest || report.mode == Mode::Startup || !kitchen.attempts.ids_on(id).is_empty() {
-        return Ok(reply);
-    }
-    for gripper in kitchen.obstructions.list_grippers(id) {
-        if kitchen.obstructions.get(&gripper).is_some_and(|it| it.unreported.is_none()) {
-            free_place(kitchen, &gripper);
-            reply = Reply::Done;
-        }
-    }
-    Ok(reply)
-}
-
-/// Frees a place because a person has seen that the robot is out of it.
+/// Frees a place because a person has seen that the robot is out of it. If the robot's sensor disagrees, the person must say so twice.
 pub(crate) fn confirm_clear(kitchen: &mut Kitchen, robot: &DeviceId, place: &Place) {
     for gripper in kitchen.obstructions.list_grippers(robot) {
-        if kitchen.obstructions.get(&gripper).is_some_and(|it| it.place == *place) {
-            free_place(kitchen, &gripper);
+        let Some(obstruction) = kitchen.obstructions.get(&gripper).filter(|it| it.place == *place) else { continue };
+        if kitchen.devices.get(robot).is_some_and(positions::denies_being_clear) && !obstruction.is_disputed {
+            ask_again(kitchen, &gripper, place);
+            continue;
         }
+        if kitchen.devices.get(robot).is_some_and(|it| matches!(it.position, Position::NotClear { .. })) {
+            let position = if obstruction.is_disputed { Position::Overruled } else { Position::Unstated };
+            kitchen.devices.set_position(robot, position);
+        }
+        // The transfer of a robot that stays in STARTUP has no other end.
+        let is_starting =
+            kitchen.rules().tracks_idle_arms() && kitchen.devices.get(robot).is_some_and(|it| it.starts_up);
+        let open = kitchen.attempts.values().filter(|attempt| is_starting && *attempt.lane() == gripper);
+        for id in open.map(|attempt| attempt.id).collect::<Vec<_>>() {
+            outcome::end_attempt(kitchen, id, &Outcome::Vanished("OPERATOR".to_owned()));
+        }
+        free_place(kitchen, &gripper);
     }
+}
+
+/// The person is at the robot, so it may no longer go home, and the question needs no claim.
+fn ask_again(kitchen: &mut Kitchen, gripper: &Place, place: &Place) {
+    let question = Question::RobotInTheWay { robot: gripper.device.clone(), place: place.clone(), may_go_home: false };
+    let incident = people::raise_incident(kitchen, question.clone(), None);
+    people::end_waiting(kitchen, |open| *open == question);
+    kitchen.obstructions.change(gripper, |it| {
+        it.incident = Some(incident);
+        it.homings_left = 0;
+        it.is_disputed = true;
+    });
 }
 
 /// Ends an obstruction. The caller must have evidence that the robot has left.
@@ -200,6 +258,11 @@ impl Kitchen {
     /// Returns true if staff have been told that this robot, or one in this oven, shelf or station, is in the way.
     pub fn has_stopped_robot(&self, station: &DeviceId) -> bool {
         let mut told = self.obstructions.iter().filter(|(_, it)| it.incident.is_some());
-        told.any(|(gripper, it)| gripper.device == *station || it.place.device == *station)
+        told.any(|(gripper, it)| gripper.device == *station || it.may_be_in(self, gripper, station))
+    }
+
+    /// Returns true if a person has said that this robot is out, but the robot disagrees.
+    pub fn is_position_disputed(&self, robot: &DeviceId) -> bool {
+        self.obstructions.iter().any(|(gripper, it)| gripper.device == *robot && it.is_disputed)
     }
 }

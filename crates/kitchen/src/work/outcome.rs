@@ -96,6 +96,8 @@ pub(crate) fn end_attempt(kitchen: &mut Kitchen, id: AttemptId, outcome: &Outcom
     if let Some(claim) = claim {
         disputes::settle_claim(kitchen, &attempt, claim);
     }
+    devices::count_discard(kitchen, &attempt, outcome);
+    devices::recall_loaded_pizza(kitchen, &attempt, outcome);
     disputes::check_discarded_load(kitchen, &attempt, outcome);
     ask_about_discarded_on_counter(kitchen, &attempt, outcome);
     shelves::ask_about_discarded_on_shelf(kitchen, &attempt, outcome);

@@ -4,13 +4,15 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::device::Recovery;
 use crate::message::Ending;
 use crate::table::{Table, owns_rows};
-use crate::{Action, Device, Job, Kitchen, Millis, PizzaId, Place, Question, devices, people, schedule};
+use crate::{Action, Device, Job, Kitchen, Life, Millis, Mode, Pizza, PizzaId, Place, Question, Standing};
+use crate::{devices, people, schedule};
 
 /// Time after which a person is asked even though a robot seems able, for example because the robot never gets its gripper free.
 const ROBOT_WAIT_MS: Millis = 120_000;
-/// Time that a robot gets to restart. Asking a person would lock the oven, and so keep the robot from going home.
+/// Time that a robot gets to restart. Asking a person would lock the oven, and so keep the robot from doing the job.
 const RESTART_WAIT_MS: Millis = 60_000;
 /// Time that a running belt gets to carry a pizza over its end, counted from the earliest time at which it can fall.
 const FALL_WAIT_MS: Millis = 15_000;
@@ -23,6 +25,16 @@ pub(crate) struct Removal {
     since: Millis,
     /// The open question, if a person has been asked.
     incident: Option<u64>,
+    /// Kitchen time at which the pizza's load began, if it is known. Since rules version 11.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    loaded_at: Option<Millis>,
+}
+
+impl Removal {
+    /// Returns the time at which the pizza was given up, if it was loaded at or after `at`.
+    pub(crate) fn find_loss_since(&self, at: Millis) -> Option<Millis> {
+        (self.loaded_at >= Some(at)).then_some(self.since)
+    }
 }
 
 /// The removals, by oven slot.
@@ -51,9 +63,30 @@ pub(super) fn add_removal(kitchen: &mut Kitchen, pizza: PizzaId, slot: &Place) -
         // Older rules asked at once, and their question may still be open.
         let question = Question::RemoveFromOven { pizza, place: slot.clone() };
         let incident = kitchen.incidents.open().find(|incident| incident.question == question).map(|open| open.id);
-        kitchen.removals.rows.insert(slot.clone(), Removal { pizza, since: kitchen.now(), incident });
+        kitchen.removals.rows.insert(slot.clone(), Removal { pizza, since: kitchen.now(), incident, loaded_at: None });
     }
     is_new
+}
+
+/// Keeps the time of a discarded pizza's load, which shows whether it was a robot's trial.
+pub(super) fn note_load(kitchen: &mut Kitchen, pizza: &Pizza, slot: &Place) {
+    let load = pizza.history.iter().rfind(|past| past.job == Job::Load).filter(|_| kitchen.rules().ends_probations());
+    if let Some(load) = load
+        && let Some(removal) = kitchen.removals.rows.get_mut(slot)
+    {
+        removal.loaded_at = Some(load.opened_at);
+    }
+}
+
+/// Returns true if staff must be alarmed about a discarded pizza. The request to take it out may come later.
+pub(super) fn is_out_of_reach(kitchen: &Kitchen, slot: &Place) -> bool {
+    let is_on_deck = kitchen.rules().awaits_returning_robots() && kitchen.devices.conveyor(&slot.device).is_none();
+    let is_attended = || {
+        is_robot_sent(kitchen, slot)
+            || devices::is_unsettled(kitchen, slot)
+            || (is_robot_due(kitchen, slot) && !schedule::access::is_exit_barred(kitchen, slot, kitchen.now()))
+    };
+    kitchen.removals.is_asked(slot) || (is_on_deck && !is_attended())
 }
 
 /// Asks a person about each pizza that no robot can remove. Withdraws the question if a robot has been sent after all, which is possible
@@ -85,10 +118,9 @@ fn ask_when_due(kitchen: &mut Kitchen, slot: Place, removal: Removal) {
     let ride = kitchen.devices.lane(&slot).and_then(|lane| lane.ride).filter(|ride| !ride.is_interrupted);
     let ask_at = match ride {
         Some(ride) => ride.falls_at + FALL_WAIT_MS,
-        None if has_robot(kitchen, &slot) || super::awaits_homing(kitchen, &slot.device) => {
-            removal.since + ROBOT_WAIT_MS
-        }
-        None if super::homing::awaits_restart(kitchen, &slot.device) => removal.since + RESTART_WAIT_MS,
+        None if devices::is_stuck_in_lane(kitchen, &slot) => 0,
+        None if is_robot_due(kitchen, &slot) => removal.since + ROBOT_WAIT_MS,
+        None if may_robot_return(kitchen, &slot) => removal.since + RESTART_WAIT_MS,
         None => 0,
     };
     if ask_at > kitchen.now() {
@@ -111,15 +143,42 @@ fn is_robot_sent(kitchen: &Kitchen, slot: &Place) -> bool {
     })
 }
 
-/// A robot can't find a pizza on a belt once the kitchen has lost track of its position.
-fn has_robot(kitchen: &Kitchen, slot: &Place) -> bool {
-    let is_able = |robot: &Device| {
-        robot.facts.can_at(Action::Unload, &slot.device)
-            && robot.facts.can(Action::Discard)
-            && devices::can_use_lane(kitchen, robot)
+fn is_robot_due(kitchen: &Kitchen, slot: &Place) -> bool {
+    has_robot(kitchen, slot) || super::awaits_homing(kitchen, &slot.device)
+}
+
+/// Returns true if the pizza lacks only robots that are silent or restarting: one that takes it out, or one that makes room by going home.
+fn may_robot_return(kitchen: &Kitchen, slot: &Place) -> bool {
+    if !kitchen.rules().awaits_returning_robots() {
+        return super::homing::awaits_restart(kitchen, &slot.device);
+    }
+    let may_leave = |(gripper, it)| super::homing::can_go_home(kitchen, gripper, it);
+    let is_away = |robot: &Device| {
+        let is_restarting = robot.recovery == Recovery::Clearing && robot.mode == Mode::Automatic;
+        (matches!(robot.life, Life::Suspect | Life::Lost) || robot.mode == Mode::Startup || is_restarting)
+            && robot.standing == Standing::Adopted
+            && robot.quarantine.is_none()
+            && !kitchen.locks.contains(&robot.id)
+            && kitchen.obstructions.iter().filter(|(gripper, _)| gripper.device == robot.id).all(may_leave)
     };
-    kitchen.devices.conveyor(&slot.device).is_none()
-        && !schedule::is_off_limits(kitchen, slot)
+    let is_expected =
+        |robot: &Device| can_remove(robot, slot) && (is_away(robot) || devices::can_use_lane(kitchen, robot));
+    is_open_deck(kitchen, slot)
+        && schedule::access::list_stopped(kitchen, slot, schedule::access::Side::Exit).all(may_leave)
+        && kitchen.devices.values().any(is_expected)
+}
+
+fn has_robot(kitchen: &Kitchen, slot: &Place) -> bool {
+    is_open_deck(kitchen, slot)
         && !schedule::access::stays_at_exit(kitchen, slot)
-        && kitchen.devices.values().any(is_able)
+        && kitchen.devices.values().any(|robot| can_remove(robot, slot) && devices::can_use_lane(kitchen, robot))
+}
+
+fn can_remove(robot: &Device, slot: &Place) -> bool {
+    robot.facts.can_at(Action::Unload, &slot.device) && robot.facts.can(Action::Discard)
+}
+
+/// A robot can't find a pizza on a belt once the kitchen has lost track of its position.
+fn is_open_deck(kitchen: &Kitchen, slot: &Place) -> bool {
+    kitchen.devices.conveyor(&slot.device).is_none() && !schedule::is_off_limits(kitchen, slot)
 }

@@ -46,7 +46,11 @@ pub(crate) fn ask_about_rescue(kitchen: &mut Kitchen, id: PizzaId) -> bool {
 fn find_slot_emptied_by_hand<'p>(kitchen: &Kitchen, pizza: &'p Pizza) -> Option<&'p Place> {
     let slot = pizza.oven.as_ref().filter(|_| kitchen.rules().asks_about_rescues())?;
     let oven = kitchen.devices.get(&slot.device).filter(|oven| oven.life == Life::Live)?;
-    let is_gone = oven.lanes.get(&slot.lane).is_some_and(|lane| lane.content != Some(Content::Pizza(pizza.id)));
+    let is_gone = match oven.lanes.get(&slot.lane)?.content {
+        Some(Content::Pizza(other)) => other != pizza.id,
+        Some(Content::Unknown) => !kitchen.rules().recalls_pizzas(),
+        None => true,
+    };
     // A pizza that is missing from a belt may have fallen off.
     (is_gone && oven.facts.conveyor.is_none() && !danger::is_attended(kitchen, pizza, slot, kitchen.now()))
         .then_some(slot)

@@ -203,7 +203,7 @@ fn conveyor_is_refused_if_invalid_or_unsupported_by_rules_version() {
 }
 
 #[test]
-fn robot_whose_pizza_fell_off_belt_gets_no_other_until_person_has_come() {
+fn robot_whose_pizza_fell_off_belt_gets_no_other_for_five_minutes() {
     let mut line = Line::new(1, 0, 1, 0);
     install_belt(&mut line, "belt", BELT);
     line.order("o1", &["plain"]);
@@ -212,9 +212,8 @@ fn robot_whose_pizza_fell_off_belt_gets_no_other_until_person_has_come() {
     line.device("a1").faults.refuse = Some((1_000, Some(CommandResult::RejectedBusy)));
     line.until("the pizza is given up", |line| discards(line) == [DiscardReason::Dropped]);
     line.world.take(&slot);
-    line.pass(300_000);
+    line.pass(290_000);
     assert_eq!((count_opened(&line, Job::Load), line.kitchen().status().state), (1, KitchenState::OutOfOrder));
     line.device("a1").faults.refuse = None;
-    line.answer_all();
     ends_ready(&mut line);
 }

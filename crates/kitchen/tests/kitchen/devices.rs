@@ -24,9 +24,7 @@ fn repeated_failures_lengthen_quarantine_and_escalate_once() {
     assert_eq!(escalations(&line), 1);
     assert!(line.kitchen().feed().any(|o| format!("{:?}", o.news).contains("Escalation")));
     let first = line.known("b1").quarantine.and_then(|q| q.until).expect("the quarantine is temporary") - line.now;
-    line.answer_all();
-    line.until("b1 leaves quarantine", |l| l.known("b1").quarantine.is_none());
-    line.answer_all();
+    line.until("b1 has passed its self-test", |l| l.known("b1").recovery == brigade_kitchen::device::Recovery::Trial);
     line.device("b1").faults.fail = 1;
     line.until("b1 is in quarantine again", |l| l.known("b1").quarantine.is_some());
     let second = line.known("b1").quarantine.and_then(|q| q.until).expect("the quarantine is temporary") - line.now;
@@ -61,8 +59,8 @@ fn duplicate_device_id_is_quarantined_until_resolved() {
     line.report_from_earlier_boot("b1");
     assert_eq!(line.known("b1").quarantine.expect("it is in quarantine").until, None);
     assert!(line.questions().iter().any(|i| matches!(i.question, Question::TwinDevices { .. })));
-    line.pass(600_000);
-    assert!(line.known("b1").quarantine.is_some(), "only a person can end this quarantine");
+    line.pass(100_000);
+    assert!(line.known("b1").quarantine.is_some(), "a usual quarantine would have ended");
     line.answer_all();
     assert!(line.known("b1").quarantine.is_none());
     line.assert_sound();

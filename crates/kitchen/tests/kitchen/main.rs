@@ -46,6 +46,7 @@ mod persons;
 mod photos;
 mod planning;
 mod properties;
+mod recovery;
 mod remakes;
 mod replicas;
 mod rescues;

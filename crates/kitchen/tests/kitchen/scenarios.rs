@@ -306,13 +306,12 @@ fn oven_failure_is_recorded_and_pizza_is_remade() {
 
 // 12
 #[test]
-fn oven_reboot_during_bake_requires_manual_clearing() {
+fn oven_reboot_during_bake_has_robot_discard_pizza() {
     let mut line = at(S::Baking, 1, 2, 1);
     line.reboot("oven1", 1_000);
     line.pass(4_000);
     assert_eq!(discards(&line), [DiscardReason::BakeFailed]);
-    assert!(line.questions().iter().any(|i| matches!(i.question, Question::ClearLane { .. })));
-    ends_ready(line);
+    assert_eq!(ends_ready(line).kitchen().incidents().count(), 0);
 }
 
 // 13
@@ -534,12 +533,8 @@ fn late_oven_report_causes_no_spurious_discard() {
 fn rebooted_robot_is_cleared_and_self_tested_before_trial_task() {
     let mut line = at(S::Prepping, 1, 1, 1);
     line.reboot("b1", 500);
-    line.pass(20_000);
-    assert!(line.world.started.keys().all(|a| a.task.pizza.generation == 0), "no work may resume automatically");
-    let question = line.questions().remove(0).question;
-    assert!(matches!(question, Question::ClearLane { .. }), "{question:?}");
-    line.answer_all();
     line.until("the robot may do a trial task", |l| l.known("b1").recovery == brigade_kitchen::device::Recovery::Trial);
+    assert!(line.world.lanes.values().all(|pizza| pizza.generation > 0), "the robot must discard its pizza first");
     let line = ends_ready(line);
     assert_eq!(line.known("b1").recovery, brigade_kitchen::device::Recovery::Ready);
 }

@@ -209,7 +209,7 @@ fn person_must_stop_robot_that_was_lost_or_retired_during_its_transfer() {
 fn robot_is_not_sent_home_while_person_empties_oven() {
     let mut line = build_line(true);
     let robot = start_job(&mut line, Job::Unload);
-    line.reboot(&robot, 90_000);
+    line.reboot(&robot, 150_000);
     line.pass(60_000);
     assert_eq!(count_homings(&line), 0);
     let removal = line.questions().into_iter().find(|it| matches!(it.question, Question::RemoveFromOven { .. }));

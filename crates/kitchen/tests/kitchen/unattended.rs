@@ -81,7 +81,10 @@ fn failed_robot_gets_one_pizza_at_a_time_until_it_has_unloaded() {
     line.device("a1").faults.fail = 1_000;
     line.order("o2", &["plain"; 4]);
     line.pass(300_000);
-    assert_eq!(count_loads(&line), 1);
+    assert_eq!(count_loads(&line), 2, "one trial pizza follows the first");
+    line.device("a1").faults.fail = 0;
+    line.pass(600_000);
+    assert_eq!(line.end_of("o2"), Some(brigade_kitchen::OrderStatus::Ready), "the probation must end without a person");
     line.assert_sound();
 }
 

@@ -9,6 +9,7 @@ mod devices;
 pub mod mistakes;
 mod orders;
 mod people;
+mod recovery;
 
 use std::fs::File;
 use std::io::Write;
@@ -21,7 +22,7 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 34] = [
+const CHAPTERS: [fn(&mut Line); 35] = [
     people::set_up,
     people::manage_tokens_and_webhooks,
     people::enrol,
@@ -47,6 +48,7 @@ const CHAPTERS: [fn(&mut Line); 34] = [
     counter::serve_family,
     absence::leave_kitchen_alone,
     arms::stop_inside_ovens,
+    recovery::recover_from_restarts,
     control::stand_still,
     control::blame_robot_too_early,
     devices::retire_and_adopt,
