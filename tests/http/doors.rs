@@ -7,7 +7,7 @@ use axum::body::Body;
 use axum::http::header::{ALLOW, AUTHORIZATION, WWW_AUTHENTICATE};
 use axum::http::{Method, Request, StatusCode};
 use axum::response::Response;
-use brigade::http::access::{OPEN, Options, RULES, Who, hash, who};
+use brigade::http::access::{Options, Who, hash, list_rules, who};
 use brigade::http::{Api, Sources};
 use brigade::kitchen::Role;
 use serde_json::json;
@@ -101,7 +101,7 @@ fn is_page(path: &str) -> bool {
 async fn access_rules_match_router() {
     let api = ClosedApi::open().await;
     let of_router: BTreeSet<_> = api.routes().await.into_iter().filter(|(method, _)| method != "HEAD").collect();
-    let of_table: BTreeSet<_> = OPEN.iter().chain(&RULES).map(|(m, p, _)| ((*m).to_owned(), (*p).to_owned())).collect();
+    let of_table: BTreeSet<_> = list_rules().map(|(m, p, _)| ((*m).to_owned(), (*p).to_owned())).collect();
     let missing: Vec<_> = of_router.difference(&of_table).filter(|(_, path)| !is_page(path)).collect();
     assert!(missing.is_empty(), "the access rules do not contain {missing:?}, so only admins can use these routes");
     // Skip `/openapi.json`, which is the only route that does not appear in the router's debug output.

@@ -112,10 +112,11 @@ async fn every_api_path_in_page_exists() {
     let mut count = 0;
     for (file, script) in files_of_all_views(&kitchen).await {
         for path in api_paths_in(&script.text) {
-            // The page builds three paths whose last placeholder is an action rather than an ID. Substitute a real action in those paths.
+            // The page builds four paths whose last placeholder is an action rather than an ID. Substitute a real action in those paths.
             let path =
                 path.replace("/v1/kitchen/1", "/v1/kitchen/hold").replace("/v1/devices/1/1", "/v1/devices/1/hold");
             let path = path.replace("/v1/pizzas/1/1", "/v1/pizzas/1/remake");
+            let path = path.replace("/v1/incidents/1/1", "/v1/incidents/1/claim");
             // An OPTIONS request returns 405 (method not allowed) for an existing path, and 404 for an unknown one.
             let answer = ask(Method::OPTIONS, kitchen.url(1, &path), None).await;
             assert_eq!(answer.status, StatusCode::METHOD_NOT_ALLOWED, "{file} uses {path}: {}", answer.text);

@@ -1,4 +1,4 @@
-//! Tests the setting `one_door_ovens` through the API.
+//! Tests the settings `one_door_ovens` and `guarded_cell` through the API.
 
 use brigade_testkit::process::Kitchen;
 use serde_json::json;
@@ -20,4 +20,18 @@ fn door_needs_known_oven_and_survives_client_that_does_not_know_it() {
     assert_eq!(put(&["x1"]).status, 200);
     assert_eq!(kitchen.put(PATH, released.to_string()).body["one_door_ovens"], json!(["x1"]));
     assert_eq!(put(&[]).body, released);
+}
+
+#[test]
+fn guarded_cell_survives_client_that_does_not_know_it() {
+    let kitchen = Kitchen::open();
+    let released = kitchen.get(PATH).body;
+    let put = |is_guarded: bool| {
+        let mut settings = released.clone();
+        settings["guarded_cell"] = json!(is_guarded);
+        kitchen.put(PATH, settings.to_string())
+    };
+    assert_eq!(put(true).status, 200);
+    assert_eq!(kitchen.put(PATH, released.to_string()).body["guarded_cell"], true);
+    assert_eq!(put(false).body, released);
 }

@@ -178,7 +178,8 @@ fn remove_later_fields(value: Value) -> Value {
         Value::Object(mut fields) => {
             let is_incident = fields.contains_key("decisions");
             fields.retain(|name, _| {
-                !(LATER.contains(&name.as_str()) || is_incident && (name == "recipes" || name == "words"))
+                !(LATER.contains(&name.as_str())
+                    || is_incident && ["recipes", "words", "station", "needs_claim"].contains(&name.as_str()))
             });
             fields.into_iter().map(|(name, value)| (name, remove_later_fields(value))).collect()
         }

@@ -17,7 +17,7 @@ pub(super) struct Unattended {
     pub next: Option<Loss>,
     /// The least that applies to any of the ovens.
     pub clearance: Clearance,
-    /// False if ending a hold would be enough for the robots to unload.
+    /// False if ending a hold would be enough for the robots to unload, or while a card tells staff to keep away until they claim it.
     pub needs_hands: bool,
     /// A robot that should unload these ovens, and its own words about its failure.
     pub complaint: Option<(String, String)>,
@@ -58,9 +58,10 @@ impl Unattended {
             next: losses.min(),
             complaint: complaint.map(|robot| (robot.id.to_string(), robot.complaint.clone())),
             ovens: ovens.iter().map(|found| found.oven.to_string()).collect(),
-            needs_hands: !has_unloader
-                || ovens.iter().any(|found| kitchen.has_stopped_robot(&found.oven))
-                || !kitchen.held_zones().contains(""),
+            needs_hands: !kitchen.incidents().any(|incident| incident.needs_claim())
+                && (!has_unloader
+                    || ovens.iter().any(|found| kitchen.has_stopped_robot(&found.oven))
+                    || !kitchen.held_zones().contains("")),
         })
     }
 

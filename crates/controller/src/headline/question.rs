@@ -26,9 +26,21 @@ pub(crate) fn describe_question_at(question: &Question, kitchen: &Kitchen, now: 
         return message.with("variant", "aged").with("minutes", (age_ms + now.saturating_sub(kitchen.now())) / 60_000);
     }
     match question.find_station() {
+        Some(_) if needs_claim(question, kitchen) => message.with("variant", "claim"),
+        // The place of such an arm is unknown, so nothing can be promised about the others.
+        Some(_) if is_about_whereabouts(question, kitchen) => message,
         Some(station) => apply_clearance(message, &kitchen.find_clearance(station), station),
         None => message,
     }
+}
+
+pub(super) fn needs_claim(question: &Question, kitchen: &Kitchen) -> bool {
+    kitchen.incidents().any(|incident| incident.needs_claim() && incident.question == *question)
+}
+
+/// Returns true if staff must find out where an arm is, because the kitchen does not know, or the robot contradicts them.
+pub(super) fn is_about_whereabouts(question: &Question, kitchen: &Kitchen) -> bool {
+    matches!(question, Question::RobotInTheWay { robot, place, .. } if place.device == *robot || kitchen.is_position_disputed(robot))
 }
 
 /// Returns the device whose failure may have caused the question.
@@ -71,7 +83,13 @@ fn describe_subject(question: &Question, kitchen: &Kitchen) -> Message {
         }
         Question::AnotherCluster { .. } => Message::new("question.another_cluster"),
         Question::RobotInTheWay { robot, place, may_go_home } => {
-            let key = if *may_go_home { "question.robot_awaits_homing" } else { "question.robot_in_the_way" };
+            let key = match may_go_home {
+                _ if kitchen.is_position_disputed(robot) => "question.robot_disagrees",
+                _ if place.device == *robot => "question.robot_unplaced",
+                true if kitchen.awaits_hands(robot) => "question.robot_awaits_hands",
+                true => "question.robot_awaits_homing",
+                false => "question.robot_in_the_way",
+            };
             Message::new(key).with("device", robot).with("place", name(place))
         }
         Question::ColdOven { device } => Message::new("question.cold_oven").with("device", device),

@@ -57,6 +57,7 @@ const KITCHEN: &[File] = brigade_web::assets![
     "page/shift/order.js",
     "page/shift/questions.js",
     "page/shift/rescue.js",
+    "page/shift/walk.js",
     "page/shift/ticket-data.js",
     "page/shift/tickets.js",
     "page/stage/api.js",

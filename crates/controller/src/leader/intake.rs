@@ -94,8 +94,10 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
     if older || (foreign.is_some() && !kitchen.rules().detects_uncontrolled_devices()) {
         return MessageAction::Nothing;
     }
-    let is_clear = positions::is_clear_news(kitchen, device, state);
-    if same && (known_uncontrolled || (known_alive && foreign.is_none() && !is_clear)) {
+    let is_clear = positions::is_clear_news(kitchen, memory, known, state);
+    let is_unclear = positions::says_not_clear(kitchen, known, state);
+    let has_moved = if is_unclear { memory.not_clear.insert(device.clone()) } else { memory.not_clear.remove(device) };
+    if same && (known_uncontrolled || (known_alive && foreign.is_none() && !is_clear && !has_moved)) {
         if let Some(recorded) = memory.reports.get_mut(device) {
             recorded.rev = report.rev;
         }
@@ -116,6 +118,8 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
     let device = device.clone();
     MessageAction::Record(if is_clear {
         Command::RecordClearReport { device, report }
+    } else if is_unclear {
+        Command::RecordUnclearReport { device, report }
     } else {
         Command::RecordReport { device, report }
     })

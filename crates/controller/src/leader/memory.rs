@@ -81,6 +81,8 @@ pub struct Memory {
     pub questions: u32,
     /// The devices whose facts have arrived in this tenure, under rules that keep `home`.
     pub described: BTreeSet<DeviceId>,
+    /// The robots whose last proposed report said that they are in the way.
+    pub not_clear: BTreeSet<DeviceId>,
 }
 
 impl Memory {
@@ -105,7 +107,9 @@ impl Memory {
     /// command contained the device's facts, those facts are not proposed again unless they change.
     pub fn refuse(&mut self, command: Command) {
         match command {
-            Command::RecordReport { device, .. } | Command::RecordClearReport { device, .. } => {
+            Command::RecordReport { device, .. }
+            | Command::RecordClearReport { device, .. }
+            | Command::RecordUnclearReport { device, .. } => {
                 self.reports.remove(&device);
             }
             Command::RecordFacts { device, facts, .. } => {

@@ -1,7 +1,8 @@
 //! Reads the evidence about a robot's position from its messages: whether it can go home, whether it is clear, and whether a cancelled
 //! transfer had started. `intake` and `dispatch` call this module.
 
-use brigade_kitchen::{Action, Ages, Device, DeviceId, HomeFact, Kitchen, Report, TaskState};
+use brigade_kitchen::device::Position;
+use brigade_kitchen::{Action, Ages, Device, HomeFact, Kitchen, Report, TaskState};
 use brigade_protocol::{self as protocol, Act, CancelClass, State};
 
 use super::memory::Memory;
@@ -24,12 +25,18 @@ pub(super) fn needs_facts(kitchen: &Kitchen, memory: &Memory, robot: &Device) ->
         && !memory.described.contains(&robot.id)
 }
 
-/// Returns true if the robot says that it is clear, and this may free a place. The end of a transfer may not have been applied yet.
-pub(super) fn is_clear_news(kitchen: &Kitchen, robot: &DeviceId, state: &State) -> bool {
-    let has_transfer = || kitchen.attempts().any(|attempt| attempt.device == *robot && attempt.touches.len() > 1);
+/// Returns true if the robot says that it is clear, and this may free a place or end a doubt. The end of a transfer, or the last report,
+/// may not have been applied yet.
+pub(super) fn is_clear_news(kitchen: &Kitchen, memory: &Memory, robot: &Device, state: &State) -> bool {
+    let has_transfer = || kitchen.attempts().any(|attempt| attempt.device == robot.id && attempt.touches.len() > 1);
+    let was_in_the_way = robot.position != Position::Unstated || memory.not_clear.contains(&robot.id);
     kitchen.rules().tracks_stopped_robots()
         && state.is_clear()
-        && (kitchen.find_taken_place(robot).is_some() || has_transfer())
+        && (was_in_the_way || kitchen.find_taken_place(&robot.id).is_some() || has_transfer())
+}
+
+pub(super) fn says_not_clear(kitchen: &Kitchen, robot: &Device, state: &State) -> bool {
+    kitchen.rules().tracks_idle_arms() && robot.facts.kind.is_robot() && state.is_in_the_way()
 }
 
 /// Gives a start time to each cancelled transfer that may have started, because the report of its start can be lost. `previous` is the

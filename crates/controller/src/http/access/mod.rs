@@ -29,7 +29,7 @@ pub use crate::token::{draw, hash};
 pub use brigade_web::access::{Bucket, FAILURES_PER_MIN, Gate, Limiter, REQUESTS_PER_S};
 pub use first::{ensure_admin_token, is_first_token};
 pub(super) use invited::Invited;
-pub use routes::{OPEN, RULES, Rule, Who, who};
+pub use routes::{OPEN, RULES, Rule, Who, list_rules, who};
 pub use uses::RecordedUses;
 
 /// Name given to callers that authenticate with the token in `access.admin_token_file`.

@@ -82,7 +82,7 @@ pub const OPEN: [Rule; 10] = [
     ("POST", "/v1/enrolment/person", Who::Anyone),
 ];
 
-/// Routes that need a token.
+/// The routes of release 0.5.0 that need a token. The length is part of this public type, so later routes are in `LATER_RULES`.
 pub const RULES: [Rule; 109] = [
     ("GET", "/metrics", READ_KITCHEN),
     ("GET", "/v1/access", ALL),
@@ -195,10 +195,17 @@ pub const RULES: [Rule; 109] = [
     ("GET", "/v1/alerts/receivers", ADMIN_ONLY),
 ];
 
+const LATER_RULES: &[Rule] = &[("POST", "/v1/incidents/{id}/claim", OPERATE)];
+
+/// Returns the rule of every route.
+pub fn list_rules() -> impl Iterator<Item = &'static Rule> {
+    OPEN.iter().chain(&RULES).chain(LATER_RULES)
+}
+
 /// Returns the callers that may use a route. HEAD is treated as GET.
 pub fn who(method: &Method, path: &str) -> Who {
     let method = if method == Method::HEAD { "GET" } else { method.as_str() };
-    let rule = OPEN.iter().chain(&RULES).find(|(m, p, _)| *m == method && *p == path);
+    let rule = list_rules().find(|(m, p, _)| *m == method && *p == path);
     rule.map_or(ADMIN_ONLY, |(_, _, who)| *who)
 }
 
@@ -219,7 +226,7 @@ mod tests {
 
     #[test]
     fn table_lists_each_route_once() {
-        let mut rows: Vec<_> = OPEN.iter().chain(&RULES).map(|(method, path, _)| (method, path)).collect();
+        let mut rows: Vec<_> = list_rules().map(|(method, path, _)| (method, path)).collect();
         rows.sort();
         assert!(rows.windows(2).all(|pair| pair[0] != pair[1]));
     }
@@ -227,8 +234,7 @@ mod tests {
     #[test]
     fn access_docs_list_every_route() {
         let docs = include_str!("../../../../../docs/reference/roles.md");
-        let rows =
-            OPEN.iter().chain(&RULES).map(|(method, path, who)| format!("| `{method} {path}` | {} |", who.words()));
+        let rows = list_rules().map(|(method, path, who)| format!("| `{method} {path}` | {} |", who.words()));
         let wanted: Vec<String> = rows.collect();
         let shown: Vec<&str> = docs.lines().filter(|line| line.starts_with("| `") && line.contains(" /")).collect();
         assert_eq!(shown, wanted, "docs/reference/roles.md has a different table");

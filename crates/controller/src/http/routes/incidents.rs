@@ -7,7 +7,7 @@ use utoipa::IntoParams;
 use brigade_kitchen::{Command, Refusal};
 
 use crate::http::answer::Answer;
-use crate::http::extract::{Consistency, Id, Json, Plain, Query};
+use crate::http::extract::{Consistency, Id, Json, MaybeJson, Plain, Query};
 use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
@@ -78,6 +78,31 @@ pub async fn decide(
     let asked = requester.audit_context(&Word { actor: Some(body.actor), reason: Some(body.reason) })?;
     let (actor, reason) = (asked.actor.clone(), asked.reason.clone());
     api.write(asked, Command::DecideIncident { incident: id, decision, actor, reason }).await?;
+    show_incident(&api, id)
+}
+
+/// `POST /v1/incidents/{id}/claim`: says that a person will reach in, which locks the station in a guarded cell.
+#[utoipa::path(
+    post,
+    path = "/v1/incidents/{id}/claim",
+    operation_id = "claim_incident",
+    tag = "people",
+    params(("id" = u64, Path, description = "Incident ID.")),
+    request_body = Option<Word>,
+    responses((status = 200, body = IncidentView)),
+    extensions(("x-problems" = json!([Kind::UnknownIncident, Kind::RulesTooOld]))),
+)]
+pub(crate) async fn claim(
+    State(api): State<Api>,
+    requester: Requester,
+    Id(id): Id<u64>,
+    MaybeJson(said): MaybeJson<Word>,
+) -> Result<Answer<IncidentView>, Problem> {
+    api.write(requester.audit_context(&said)?, Command::ClaimIncident { incident: id }).await?;
+    show_incident(&api, id)
+}
+
+fn show_incident(api: &Api, id: u64) -> Result<Answer<IncidentView>, Problem> {
     let seen = api
         .read_now(|kitchen, now| kitchen.incidents().find(|i| i.id == id).map(|i| IncidentView::of(i, kitchen, now)));
     seen.or(|| Refusal::UnknownIncident { incident: id }.into())

@@ -152,6 +152,7 @@ fn operator_routes() -> OpenApiRouter<Api> {
     OpenApiRouter::new()
         .routes(routes!(incidents::list))
         .routes(routes!(incidents::decide))
+        .routes(routes!(incidents::claim))
         .routes(routes!(incidents::escalations))
         .routes(routes!(food_safety::list))
         .routes(routes!(events::events))

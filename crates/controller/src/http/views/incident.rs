@@ -22,6 +22,13 @@ brigade_api::define_incident_views! {
     /// The guest's words that a person must read.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub words: Vec<String>,
+    /// The oven, shelf or device at which a pizza, an object or an arm is in the way.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub station: Option<String>,
+    /// True if a person must claim the incident before they reach in. Present only in a guarded cell.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    pub needs_claim: bool,
 }
 
 impl IncidentView {
@@ -39,6 +46,8 @@ impl IncidentView {
             recipe: None,
             recipes: Vec::new(),
             words: Vec::new(),
+            station: incident.question.find_obstructed_station().map(ToString::to_string),
+            needs_claim: incident.needs_claim(),
             device: None,
             ingredient: None,
             devices: Vec::new(),

@@ -3,7 +3,7 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::http::access::{Caller, OPEN, RULES, is_first_token};
+use crate::http::access::{Caller, is_first_token, list_rules};
 use brigade_kitchen::Token;
 
 use super::time::rfc3339;
@@ -38,7 +38,7 @@ impl std::fmt::Debug for AddedView {
 impl AccessView {
     pub fn of(caller: &Caller, open: bool) -> Self {
         let role = caller.role();
-        let rules = OPEN.iter().chain(&RULES).filter(|(_, _, who)| caller.is_permitted_by(*who));
+        let rules = list_rules().filter(|(_, _, who)| caller.is_permitted_by(*who));
         let ends_wall = match caller {
             Caller::Holder { ends_wall, .. } => *ends_wall,
             Caller::Unrestricted | Caller::Unknown | Caller::Configured => None,
