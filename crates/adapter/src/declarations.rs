@@ -26,6 +26,10 @@ pub(super) struct Declarations {
 }
 
 impl Declarations {
+    pub fn with_home(home: bool) -> Self {
+        Self { home, ..Self::default() }
+    }
+
     /// Takes the declarations out of a `[[device]]` table.
     pub fn extract(device: &mut Spanned<DeValue<'_>>) -> Result<Self, toml::de::Error> {
         let mut own = DeTable::new();

@@ -9,12 +9,11 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use super::facts::limit_motion_ms;
-use super::lanes::{Content, Source};
 use super::panel::{Panel, Problem};
 use super::worker::Work;
 use brigade_device::{Device, DeviceEvent, End, Session, Status};
 use brigade_net::files;
-use brigade_protocol::{Action, Attempt, Facts, Hold, Id, Lane, Millis, ProgramId, TaskStart};
+use brigade_protocol::{Attempt, Facts, Id, Lane, Millis, ProgramId, TaskStart};
 
 /// Capacity of a lane's queue. A lane has at most one task; the extra room is for repeated `heat.off` instructions, which can safely be
 /// dropped.
@@ -92,7 +91,7 @@ impl Adapter {
         let (id, blocked) = (&self.panel.id, self.panel.lanes.lock().list_blocked());
         for lane in blocked.iter().filter(|lane| !self.logged_lanes.contains(lane)) {
             warn!(
-                "Device {id} may have a pizza in lane {lane}: empty the lane, then close the incident with `lane-clear`"
+                "Device {id} may have a pizza in lane {lane}: unless a robot discards it, empty the lane, then close the incident with `lane-clear`"
             );
         }
         self.logged_lanes = blocked;
@@ -124,19 +123,16 @@ impl Device for Adapter {
     fn start(&mut self, _now: Millis, task: &TaskStart) {
         let (lane, attempt, cancel) = (task.lane, task.attempt.clone(), self.shutdown.child_token());
         self.latest_tasks.insert(lane, (attempt.clone(), cancel.clone()));
-        self.panel.position.note_motion();
-        let preparing =
-            (task.act.known() == Some(Action::Prep)).then(|| Hold { lane, pizza: Some(task.pizza.clone()) });
-        let task = Box::new(self.set_times(task.clone()));
+        let timed = Box::new(self.set_times(task.clone()));
         // If the adapter is still trying to stop the machine, fail the task instead of queuing it. Otherwise, the task's lease could expire
         // while the task is in the queue.
         if *self.panel.needs_stop.borrow()
-            || !self.send_work(lane, Work::Task { task, started_at: Instant::now(), cancel })
+            || !self.send_work(lane, Work::Task { task: timed, started_at: Instant::now(), cancel })
         {
             let end = End::Failed { code: "UNREACHABLE".to_owned(), detail: "the machine is not ready".to_owned() };
             self.panel.events.lock().push(DeviceEvent::Ended { attempt, end });
         } else {
-            self.panel.preparing.lock().extend(preparing);
+            self.panel.note_start(task);
         }
     }
 
@@ -179,11 +175,7 @@ impl Device for Adapter {
     }
 
     fn on_lane_cleared(&mut self, _now: Millis, lane: Lane) {
-        let mut lanes = self.panel.lanes.lock();
-        if lanes.source == Source::Memory {
-            info!("Device {} received confirmation that lane {lane} is empty", self.panel.id);
-            lanes.set_content(lane, Content::Empty);
-        }
+        self.panel.confirm_empty(lane);
     }
 
     fn poll(&mut self, _now: Millis) -> Vec<DeviceEvent> {

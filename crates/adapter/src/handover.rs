@@ -2,6 +2,7 @@
 //! oven slot without a sensor is occupied. A lane that may contain a pizza must never be treated as empty.
 
 use std::io;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -35,17 +36,22 @@ impl Handover {
 
     /// Durably records that the destination may be occupied. The machine must not move until this has succeeded.
     pub(super) async fn reserve_destination(&self) -> io::Result<()> {
+        let Some(dir) = self.mark_destination()? else { return Ok(()) };
+        tokio::task::spawn_blocking(move || brigade_net::files::sync_directory(&dir)).await?
+    }
+
+    /// Returns the directory in which a file has been created, if any.
+    pub(super) fn mark_destination(&self) -> io::Result<Option<PathBuf>> {
         if self.task.act.is_home() {
-            return Ok(());
+            return Ok(None);
         }
         self.world.report_action(ForeignAction::Started, &self.task);
-        let Some((panel, lane)) = self.find_destination() else { return Ok(()) };
+        let Some((panel, lane)) = self.find_destination() else { return Ok(None) };
         panel.lanes.lock().expect_pizza(lane, Some(self.task.pizza.clone()))?;
         if self.action == Action::Prep {
             self.set_gripper(self.name_pizza());
         }
-        let dir = panel.dir.clone();
-        tokio::task::spawn_blocking(move || brigade_net::files::sync_directory(&dir)).await?
+        Ok(Some(panel.dir.clone()))
     }
 
     pub(super) fn release_destination(&self) {
@@ -56,12 +62,23 @@ impl Handover {
         }
     }
 
+    fn empties_oven(&self) -> bool {
+        self.action == Action::Discard && self.task.params.oven.is_some() && !self.task.act.is_home()
+    }
+
     fn find_destination(&self) -> Option<(&Panel, Lane)> {
         match self.action {
             Action::Prep | Action::Unload => Some((&self.device, self.task.lane)),
+            // On its way from an oven to the bin, the pizza is in the gripper.
+            Action::Discard if self.empties_oven() => Some((&self.device, self.task.lane)),
             Action::Load => self.slot.as_ref().map(|(oven, lane)| (&**oven, *lane)),
             Action::Bake | Action::Finish | Action::Shelve | Action::Discard | Action::Inspect => None,
         }
+    }
+
+    pub(super) fn record_success(&self) {
+        self.record_move();
+        self.device.position.note_success();
     }
 
     /// Records that the pizza has reached its destination. Further calls have no effect.
@@ -75,9 +92,7 @@ impl Handover {
             Action::Unload => (Some(self.name_pizza()), Some(Content::Empty), ForeignAction::Picked),
             Action::Finish => (Some(Content::Empty), None, ForeignAction::Packed),
             Action::Shelve => (Some(Content::Empty), None, ForeignAction::Placed),
-            Action::Discard if self.task.params.oven.is_some() => {
-                (None, Some(Content::Empty), ForeignAction::Discarded)
-            }
+            Action::Discard if self.empties_oven() => (None, Some(Content::Empty), ForeignAction::Discarded),
             Action::Discard => (Some(Content::Empty), None, ForeignAction::Discarded),
             Action::Bake | Action::Inspect => (None, None, ForeignAction::Finished),
         };
@@ -113,7 +128,7 @@ impl Handover {
         // pizza is still in the gripper.
         let is_checked = self.action == Action::Load && self.slot.is_none();
         let has_sensor = self.device.lanes.lock().source != Source::Memory;
-        if is_transfer && holds.is_none() && !is_checked && !has_sensor {
+        if (is_transfer || self.empties_oven()) && holds.is_none() && !is_checked && !has_sensor {
             self.set_gripper(Content::Object);
         }
     }

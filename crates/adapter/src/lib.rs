@@ -27,6 +27,8 @@ mod facts;
 mod handover;
 mod lanes;
 mod lock;
+#[doc(hidden)]
+pub mod logbook;
 mod message;
 pub mod pairing;
 mod panel;

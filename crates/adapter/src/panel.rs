@@ -7,11 +7,11 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use super::declarations::Declarations;
-use super::lanes::{Lanes, Source};
+use super::lanes::{Content, Lanes, Source};
 use super::message::{Failure, Message};
 use super::retreat::Position;
 use brigade_device::{DeviceEvent, Status};
-use brigade_protocol::{ARM_CLEAR, Condition, DeviceId, Facts, Fault, Hold, Lane, Level, Mode};
+use brigade_protocol::{ARM_CLEAR, Action, Condition, DeviceId, Facts, Fault, Hold, Lane, Level, Mode, TaskStart};
 
 pub(super) struct Panel {
     pub(super) id: DeviceId,
@@ -103,6 +103,23 @@ impl Panel {
 
     pub(super) fn require_stop(&self) {
         self.needs_stop.send_replace(self.is_robot());
+    }
+
+    /// Notes that the machine is about to carry out a task.
+    pub(super) fn note_start(&self, task: &TaskStart) {
+        self.position.note_motion();
+        if task.act.known() == Some(Action::Prep) {
+            self.preparing.lock().push(Hold { lane: task.lane, pizza: Some(task.pizza.clone()) });
+        }
+    }
+
+    /// Empties a lane at the kitchen's word, unless a sensor knows better.
+    pub(super) fn confirm_empty(&self, lane: Lane) {
+        let mut lanes = self.lanes.lock();
+        if lanes.source == Source::Memory {
+            tracing::info!("Device {} received confirmation that lane {lane} is empty", self.id);
+            lanes.set_content(lane, Content::Empty);
+        }
     }
 
     /// Puts the machine on hold, or releases the hold. Each time a hold begins, the machine must confirm again that it has paused.
@@ -203,8 +220,9 @@ impl Panel {
         let mut telem = state.reported.telem.clone();
         // Only the adapter knows whether a reading is newer than the last motion.
         telem.iter_mut().for_each(|telem| drop(telem.remove(ARM_CLEAR)));
-        if self.is_robot() && self.position.is_clear() && !is_starting && state.problems.is_empty() {
-            telem.get_or_insert_default().insert(ARM_CLEAR.to_owned(), true.into());
+        let reading = self.position.read_clear().filter(|is_clear| !is_clear || state.problems.is_empty());
+        if let Some(is_clear) = reading.filter(|_| self.is_robot() && !is_starting) {
+            telem.get_or_insert_default().insert(ARM_CLEAR.to_owned(), is_clear.into());
         }
         Status {
             telem,

@@ -45,8 +45,14 @@ impl Position {
         Self { stop_retreats: declared.stop_retreats, has_home: declared.home, reading: watch::Sender::default() }
     }
 
-    pub fn is_clear(&self) -> bool {
-        self.reading.borrow().is_clear == Some(true)
+    /// Returns None if the machine has sent no reading since it last moved.
+    pub fn read_clear(&self) -> Option<bool> {
+        self.reading.borrow().is_clear
+    }
+
+    /// Drops a reading from inside a place, because a task that succeeds ends outside.
+    pub fn note_success(&self) {
+        self.reading.send_modify(|reading| reading.is_clear = reading.is_clear.filter(|is_clear| *is_clear));
     }
 
     pub fn note_motion(&self) {

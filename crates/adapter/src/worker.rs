@@ -171,7 +171,7 @@ impl Worker<'_> {
 
     fn finish_task(&self, handover: &Handover, message: &Message) -> End {
         info!("Device {} finished {}", self.panel.id, describe_task(&handover.task));
-        handover.record_move();
+        handover.record_success();
         belt::record_arrival(self.panel, self.lane);
         if handover.action == Action::Inspect && message.verdict.is_none() {
             warn_once(&self.panel.id, "ended an inspection without a verdict, which counts as UNSURE");

@@ -48,6 +48,11 @@ impl World {
         (world.clone(), Link { cell, panel, dialer, world, queue, unacknowledged: None })
     }
 
+    /// Returns a world that hears nothing.
+    pub(super) fn detach(panel: &Panel) -> Self {
+        Self { device: panel.id.clone().into(), facts: mpsc::channel(1).0 }
+    }
+
     pub(super) fn report_action(&self, deed: ForeignAction, task: &TaskStart) {
         let _ = self.facts.try_send(ForeignFact {
             oven: task.params.oven.clone().map(Id::from).or_else(|| task.params.shelf.clone()),
