@@ -16,7 +16,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 151] = [
+const COMMANDS: [&str; 152] = [
     "",
     "controller",
     "backend",
@@ -103,6 +103,7 @@ const COMMANDS: [&str; 151] = [
     "ctl settings put",
     "ctl incidents",
     "ctl incidents list",
+    "ctl incidents claim",
     "ctl incidents decide",
     "ctl food-safety",
     "ctl food-safety export",

@@ -107,6 +107,17 @@ def pair_devices(network, box):
     shorten_recipe(box)
 
 
+def confirm_arms(box):
+    """Says that both arms are out of the oven, which a restored kitchen can't know."""
+
+    def list_questions():
+        return [it for it in read(box, "incidents list")["items"] if it["kind"] == "robot_in_the_way"]
+
+    wait_for("the questions about the arms", lambda: len(list_questions()) == 2)
+    for question in list_questions():
+        read(box, f"incidents decide {question['id']} resolved --reason looked")
+
+
 def shorten_recipe(box):
     recipe = read(box, "recipes show margherita") | QUICK_TIMES
     (box.home / "margherita.json").write_text(json.dumps(recipe))

@@ -227,5 +227,6 @@ def restore_after_fire(month, devices):
         code = invite(box, "device --uses 3")
         for machine in devices:
             machine.serve(f"brigade robot --join {code} {DEVICES[machine.name]}")
+        kitchen.confirm_arms(box)
     assert read(box, "orders show order-1")["status"] in ("READY", "COLLECTED")
     month.check_doctors([*boxes, devices[0]])

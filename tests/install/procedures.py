@@ -47,6 +47,7 @@ def restore_kitchen(site, _draw):
         if question["kind"] == "menu_restored":
             read(box, f"incidents decide {question['id']} resolved --reason checked")
     kitchen.pair_devices(site.network, box)
+    kitchen.confirm_arms(box)
 
 
 def replace_backend(site, _draw):

@@ -106,7 +106,8 @@ pub fn verify(session: &Session, what: &Verify, out: Out<'_>) -> Result<(), Fail
     session.print(out, &said, show)
 }
 
-const MENU_NOTE: &str = "The menu is that of the backup. Add any allergen that was declared since.\n";
+const MENU_NOTE: &str = "The menu is that of the backup. Add any allergen that was declared since.\n\
+    No robot moves until each has reported that it is clear, or a person has confirmed that on the page.\n";
 
 /// Restores a backup into an empty data directory.
 pub fn restore(session: &Session, what: &Restore, out: Out<'_>) -> Result<(), Failure> {

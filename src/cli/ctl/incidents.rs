@@ -18,6 +18,11 @@ pub enum Incidents {
         #[arg(long)]
         all: bool,
     },
+    /// Say that you will reach in, in a guarded cell.
+    Claim {
+        /// Incident ID.
+        id: u64,
+    },
     /// Resolve an incident.
     Decide {
         /// Incident ID.
@@ -49,6 +54,11 @@ pub async fn run(session: &Session, incidents: Incidents, out: Out<'_>) -> Resul
         Incidents::List { all } => {
             let answer = session.client.get(if all { "/v1/incidents" } else { "/v1/incidents?open=true" }).await?;
             session.print(out, &answer, |all: &Items<IncidentView>| list(&all.items))
+        }
+        Incidents::Claim { id } => {
+            let body = json!({ "actor": session.said.actor(), "reason": session.said.reason });
+            let answer = session.client.send(Method::POST, &format!("/v1/incidents/{id}/claim"), body).await?;
+            session.print(out, &answer, |answer| list(std::slice::from_ref(answer)))
         }
         Incidents::Decide { id, decision, place } => {
             let (actor, reason) = (session.said.actor(), &session.said.reason);
