@@ -1,4 +1,4 @@
-//! The commands with which `brigade demo` jams a simulated robot, and acts as the cook who attends to it.
+//! The commands with which `brigade demo` jams a simulated robot, cuts the power, and acts as the cook.
 
 use serde::{Deserialize, Serialize};
 
@@ -20,6 +20,11 @@ pub(crate) enum Mishap {
     Clear(DeviceId, Lane),
     /// A person moves a robot out of the place in which it has stopped.
     Withdraw(DeviceId),
+    /// A device gets its power back. Its pizzas and its arm stay where they are.
+    Plug(DeviceId),
+    /// All devices lose their power.
+    PowerCut,
+    PowerBack,
 }
 
 impl Mishap {
@@ -29,6 +34,9 @@ impl Mishap {
             Self::JamLoad(id) => running.find_faults(id).iter().for_each(|it| it.jam_next(Action::Load, Grip::Unknown)),
             Self::Spare(id) => running.find_faults(id).iter().for_each(|it| it.end_mishaps()),
             Self::Withdraw(id) => running.world().withdraw_arm(&id.clone().into()),
+            Self::Plug(id) => _ = running.revive(id),
+            Self::PowerCut => running.devices().for_each(|id| _ = running.kill(id)),
+            Self::PowerBack => running.devices().for_each(|id| _ = running.revive(id)),
             Self::Clear(id, lane) => drop(running.clear(id, *lane)),
         }
     }

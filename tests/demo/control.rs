@@ -130,6 +130,18 @@ fn running_demo_recovers_from_faults_injected_through_control_api() {
     wait_for("the button to work again", || (demo.press("break-robot").0 == 200).then_some(()));
 }
 
+#[test]
+fn demo_cooks_again_after_power_cut_without_any_answer() {
+    let demo = Demo::open();
+    demo.insist(Method::PUT, "/v1/orders/cut", Some(&json!({ "items": vec!["margherita"; 6] })));
+    let has_baked = || (1..=4).any(|oven| demo.count_events(&format!("oven{oven}"), "started") > 0);
+    wait_for("a bake", || has_baked().then_some(()));
+    demo.press_twice("power-cut", Duration::from_secs(3));
+    wait_for("the order", || (demo.get("/v1/orders/cut")["status"] == "READY").then_some(()));
+    assert_eq!((demo.count_events("oven1", "unpowered"), demo.count_events("oven1", "booted")), (1, 2));
+    assert!(!demo.read("record.jsonl").contains("cleared"), "a lane was emptied by hand");
+}
+
 fn assert_only_own_pages_are_allowed(demo: &Demo) {
     for foreign in [("origin", "http://127.0.0.1:1"), ("origin", "null"), ("host", "evil.example")] {
         let answer = demo.ask_control(Method::POST, "/demo/kill-leader", &[foreign]);

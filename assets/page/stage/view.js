@@ -143,6 +143,7 @@ export const drawStage = () => [
     h("button.danger", { onclick: () => act(killLeader) }, t("demo.kill")),
     drawTools("node", ["kill", "freeze", ...(stage?.can_cut === false ? [] : ["cut"])]),
     drawTools("robot", ["jam", "unplug"]),
+    h("button", { onclick: () => post("/power-cut") }, t("demo.power_cut")),
     h("button", { onclick: () => act(orderPizza) }, t("demo.order")),
     h(
       "p.soft.news",

@@ -14,6 +14,7 @@ mod kitchen;
 mod losses;
 mod nodes;
 mod pool;
+mod power;
 mod relay;
 mod replay;
 mod replayed_day;

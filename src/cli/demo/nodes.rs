@@ -49,17 +49,22 @@ pub(super) async fn strike(kitchen: &Kitchen, node: u64, fault: NodeFault) -> Re
             "Cut off"
         }
     };
-    kitchen.client.avoid(node, true);
-    kitchen.outages.lock().insert(node, Outage { fault, ends_at: Instant::now() + DOWN_TIME });
-    if 2 * kitchen.outages.lock().len() > kitchen.nodes.len() {
-        kitchen.score.lock().begin_pause(at_ms);
-    }
+    note_outage(kitchen, node, fault, DOWN_TIME);
     if is_leader {
         kitchen.score.lock().note_struck_leader(node, fault, at_ms);
         kills.extend((fault == NodeFault::Kill).then_some(at_ms));
     }
     say(&format!("{done} node {node}{}", if is_leader { ", the leader" } else { "" }));
     Ok(true)
+}
+
+/// Records that a node is down, and brings it back after `span`.
+pub(super) fn note_outage(kitchen: &Kitchen, node: u64, fault: NodeFault, span: Duration) {
+    kitchen.client.avoid(node, true);
+    kitchen.outages.lock().insert(node, Outage { fault, ends_at: Instant::now() + span });
+    if 2 * kitchen.outages.lock().len() > kitchen.nodes.len() {
+        kitchen.score.lock().begin_pause(boottime_ms());
+    }
 }
 
 /// Does nothing if the node is up.

@@ -85,7 +85,7 @@ pub(super) async fn strike(
 async fn repair(kitchen: Arc<Kitchen>, robot: DeviceId, fault: RobotFault, mut cook: Option<Cook>) -> Result<()> {
     sleep(REPAIR_DELAY).await;
     match fault {
-        RobotFault::Unplug => kitchen.processes.lock().await.send_fault(&Fault::Repair(robot.clone()))?,
+        RobotFault::Unplug => kitchen.processes.lock().await.tell_devices(&Mishap::Plug(robot.clone()))?,
         RobotFault::Jam => kitchen.processes.lock().await.tell_devices(&Mishap::Spare(robot.clone()))?,
     }
     say(&format!("Repaired {robot}"));
@@ -94,7 +94,7 @@ async fn repair(kitchen: Arc<Kitchen>, robot: DeviceId, fault: RobotFault, mut c
             Some(cook) => cook.work(&kitchen.client, &kitchen.processes).await?,
             None => true,
         };
-        if return_to_work(&kitchen, &robot).await && is_attended {
+        if is_back(&kitchen, &robot).await && is_attended {
             kitchen.robots.lock().faults.insert(robot, None);
             return Ok(());
         }
@@ -102,10 +102,8 @@ async fn repair(kitchen: Arc<Kitchen>, robot: DeviceId, fault: RobotFault, mut c
     }
 }
 
-/// Releases the robot from quarantine, if it was quarantined after repeated failures. Returns true once the robot is connected and not
-/// quarantined.
-async fn return_to_work(kitchen: &Kitchen, robot: &DeviceId) -> bool {
-    let Some(view) = kitchen.client.get(&format!("/v1/devices/{robot}")).await else { return false };
-    view["life"] == "LIVE"
-        && (view["quarantine"].is_null() || kitchen.client.direct(robot.as_str(), "release").await.is_ok())
+/// Returns true once the robot is connected, and any quarantine has ended.
+async fn is_back(kitchen: &Kitchen, robot: &DeviceId) -> bool {
+    let view = kitchen.client.get(&format!("/v1/devices/{robot}")).await;
+    view.is_some_and(|view| view["life"] == "LIVE" && view["quarantine"].is_null())
 }

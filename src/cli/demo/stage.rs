@@ -22,6 +22,7 @@ pub(super) fn build_routes() -> Router<Arc<Kitchen>> {
         .route("/demo/nodes/{node}/restore", post(restore_node))
         .route("/demo/nodes/{node}/{fault}", post(strike_node))
         .route("/demo/robots/{robot}/{fault}", post(strike_robot))
+        .route("/demo/power-cut", post(cut_power))
 }
 
 async fn show_stage(State(kitchen): State<Arc<Kitchen>>) -> Json<Value> {
@@ -68,6 +69,13 @@ async fn restore_node(State(kitchen): State<Arc<Kitchen>>, Path(node): Path<u64>
     Ok(Json(json!({ "node": node })))
 }
 
+async fn cut_power(State(kitchen): State<Arc<Kitchen>>) -> Result<Json<Value>, Problem> {
+    match super::power::cut_power(&kitchen).await.map_err(report_failure)? {
+        true => Ok(Json(json!({ "nodes": kitchen.nodes }))),
+        false => Err(Problem::new(Kind::NotRecovered, "a node or a robot is not back yet")),
+    }
+}
+
 fn check_node(kitchen: &Kitchen, node: u64) -> Result<(), Problem> {
     let is_known = kitchen.nodes.contains(&node);
     is_known.then_some(()).ok_or_else(|| Problem::new(Kind::NotOffered, format!("the demo has no node {node}")))
@@ -80,7 +88,9 @@ async fn strike_robot(
     if !kitchen.robots.lock().faults.contains_key(&robot) {
         return Err(Problem::new(Kind::NotOffered, format!("the demo simulates no robot {robot}")));
     }
-    match robots::strike(&kitchen, &robot, fault, Some(Cook::default())).await.map_err(report_failure)? {
+    // A robot that was only unplugged needs no person.
+    let cook = (fault == RobotFault::Jam).then(Cook::default);
+    match robots::strike(&kitchen, &robot, fault, cook).await.map_err(report_failure)? {
         true => Ok(Json(json!({ "device": robot }))),
         false => Err(Problem::new(Kind::NotRecovered, format!("{robot} is not back yet"))),
     }

@@ -39,6 +39,10 @@ impl Cook {
         question: &Value,
     ) -> Result<()> {
         match question["message"]["values"]["variant"].as_str() {
+            Some("claim") => {
+                client.post(&format!("/v1/incidents/{}/claim", question["id"]), &json!({})).await;
+                return Ok(());
+            }
             Some("hold") => {
                 self.has_held = true;
                 client.post("/v1/kitchen/hold", &json!({})).await;

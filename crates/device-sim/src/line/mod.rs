@@ -137,6 +137,9 @@ impl LineHandle {
 
     fn power_up(&self, device: &DeviceLine) {
         let knobs = self.knobs.get(&device.id).cloned().unwrap_or_default();
+        if device.kind.is_robot() {
+            knobs.sense_position();
+        }
         let brokers = self.brokers_of(device);
         let mut options = Options::new(self.line.kitchen.clone(), device.id.clone(), brokers);
         options.dialer = self.dialer.clone();

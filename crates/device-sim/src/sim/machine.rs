@@ -324,7 +324,8 @@ impl Device for Machine {
         let telem = faults.cold.then(|| [("ActualTemperature".to_owned(), ROOM_C.into())].into_iter().collect());
         let read_position =
             || [(ARM_CLEAR.to_owned(), self.world.locate_arm(&self.name).is_none().into())].into_iter().collect();
-        let telem = telem.or_else(|| self.options.knobs.retreats().then(read_position));
+        let says_clear = self.options.knobs.senses_position() && self.world.locate_arm(&self.name).is_none();
+        let telem = telem.or_else(|| (says_clear || self.options.knobs.retreats()).then(read_position));
         let mode = self.options.knobs.read_mode();
         Status { mode, holds, condition, telem, estop: faults.estop, accepts: !faults.refuse, ..Status::default() }
     }

@@ -25,6 +25,7 @@ pub(super) struct Mishaps {
     sensor_lag_ms: Millis,
     mode: Option<Mode>,
     retreats: bool,
+    senses_position: bool,
 }
 
 impl FaultHandle {
@@ -45,6 +46,15 @@ impl FaultHandle {
 
     pub(super) fn retreats(&self) -> bool {
         self.mishaps.lock().retreats
+    }
+
+    /// Gives a robot a sensor that says when it is clear.
+    pub(crate) fn sense_position(&self) {
+        self.mishaps.lock().senses_position = true;
+    }
+
+    pub(super) fn senses_position(&self) -> bool {
+        self.mishaps.lock().senses_position
     }
 
     pub fn switch_mode(&self, mode: Mode) {
