@@ -1,4 +1,4 @@
-// The operator's actions. Stopping the kitchen and handing out an order act at once. All others are confirmed in a dialog.
+// The operator's actions. Stopping the kitchen, handing out an order and reporting work by hand act at once. All others are confirmed in a dialog.
 
 import { access } from "./access.js";
 import { decideConflict } from "./allergy-actions.js";
@@ -14,7 +14,7 @@ import { clock, formatTime, nameOrder } from "./words.js";
 /** Returns a choice for the dialog. Its texts are `action.NAME` and `action.NAME.note`. */
 export const choice = (name, path, more = {}) => ({ label: t(`action.${name}`), note: t(`action.${name}.note`), path, ...more });
 
-const post = (path, body = {}) => ask(path, { body, limitMs: 10_000 });
+export const post = (path, body = {}) => ask(path, { body, limitMs: 10_000 });
 
 export const describeHold = hold => t("hold.by", { owner: hold.owner, time: formatTime(hold.since) }) + (hold.reason && `: ${hold.reason}`);
 
@@ -26,14 +26,15 @@ export function findHoldLimit(d) {
   return d.kind.startsWith("robot") && limits.length ? left(Math.min(...limits), "devices") : null;
 }
 
-/** Stops the kitchen, and only then asks who did it and why. */
-export async function holdAll() {
+/** Stops the kitchen, and only then asks who did it and why. A hold for urgent work asks nothing. */
+export async function holdAll(isUrgent = false) {
   const wasRunning = !store.kitchen.held_zones.includes("");
   try {
     await askAny("/v1/kitchen/hold", { body: {}, limitMs: 1_500 });
   } catch (error) {
     return confirm(t("hold.failed"), [], [t("hold.failed.note"), describeFailure(error)]);
   }
+  if (isUrgent) return;
   // The named hold replaces the anonymous one, unless that belongs to someone else. Without the count, a blank name would resume the kitchen.
   const after = kitchen => wasRunning && kitchen.holds.filter(hold => hold.zone === "").length > 1 && post("/v1/kitchen/resume").catch(() => {});
   confirm(t("hold.done", { time: formatTime(Date.now()) }), [choice("sign_hold", "/v1/kitchen/hold", { signed: true, after })], [], t("hold.later"));
@@ -81,11 +82,13 @@ export const cancelOrder = o => confirm(titleOrder(o), [choice("cancel_order", `
 let tappedAt = -Infinity;
 
 /** Acts without a dialog. The next button moves under the finger, so a double tap counts once. */
-function tap(title, path, body) {
+export function tapOnce(title, send) {
   if (performance.now() - tappedAt < 500) return;
   tappedAt = performance.now();
-  post(path, body).catch(error => confirm(title, [], [describeFailure(error)]));
+  send().catch(error => confirm(title, [], [describeFailure(error)]));
 }
+
+const tap = (title, path, body) => tapOnce(title, () => post(path, body));
 
 export const handOut = o => tap(titleOrder(o), `/v1/orders/${o.id}/collection`);
 export const undoHandOut = o => tap(titleOrder(o), `/v1/orders/${o.id}/collection/undo`);
@@ -137,7 +140,7 @@ export function decide(incident, decision) {
   if (incident.kind === "allergy_conflict") return decideConflict(incident, decision);
   const label = nameDecision(incident, decision), danger = decision === "take_over";
   // Nobody sees a remembered name without a dialog, so it could be another person's.
-  if (incident.kind === "allergy_unread") return tap(label, `/v1/incidents/${incident.id}/decision`, { decision, actor: access.name || t("allergy.staff"), reason: label });
+  if (["allergy_unread", "pizza_taken_out", "remove_from_counter"].includes(incident.kind)) return tap(label, `/v1/incidents/${incident.id}/decision`, { decision, actor: access.name || t("allergy.staff"), reason: label });
   const only = { label, note: danger && t("decision.take_over.note"), danger, signed: true, reason: label, path: `/v1/incidents/${incident.id}/decision`, body: { decision }, place: decision === "on_device" };
   // These incidents need an engineer, who needs the kitchen's full text.
   const isTechnical = ["another_cluster", "obeys_another_controller", "ignores_instructions", "twin_devices"].includes(incident.kind);

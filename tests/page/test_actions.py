@@ -99,7 +99,7 @@ def test_pizza_that_is_reported_as_bad_is_made_again(kitchen, visit):
     expect(page.locator(".ticket.order", has_text=re.compile("Made again: .*judged bad"))).to_be_visible()
 
 
-def test_card_and_dialog_about_pizza_of_ended_order_show_its_ticket(kitchen, visit):
+def test_card_about_pizza_of_ended_order_shows_its_ticket_and_takes_one_tap(kitchen, visit):
     items = ["margherita", {"recipe": "funghi", "size": "large"}]
     kitchen.put("/v1/orders/left", {"items": items, "avoid_by_item": [[], ["nuts"]], "priority": 100})
     wait_until("the order is ready", lambda: kitchen.get("/v1/orders/left")["status"] == "READY")
@@ -111,9 +111,9 @@ def test_card_and_dialog_about_pizza_of_ended_order_show_its_ticket(kitchen, vis
     card = page.locator(".question", has_text="Throw away")
     ticket = re.compile(r"^#\d+1 × Funghi, LargeALLERGY: nuts")
     expect(card.locator(".pizza-ticket")).to_have_text(ticket)
-    card.locator("button.main").click()
-    expect(page.locator("#dialog .pizza-ticket")).to_have_text(ticket)
     inspect(page, "pizza-card")
+    card.locator("button.main").click()
+    expect(card).to_have_count(0)
 
 
 def test_late_allergy_is_limited_to_one_dish_and_survives_change(kitchen, visit):

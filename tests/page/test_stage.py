@@ -70,3 +70,17 @@ def test_robots_recover_from_jam_and_power_cut(start_kitchen, visit):
     expect(page.locator("[data-station=robot1]")).to_have_attribute("data-tone", "bad")
     expect(page.locator("#stage .badge")).to_have_count(0)
     expect(page.locator("#stage .station[data-tone=bad]")).to_have_count(0)
+
+
+def test_kitchen_cooks_again_after_visitor_cuts_power(start_kitchen, visit):
+    kitchen = start_kitchen(orders=4, speed=20)
+    page = visit(kitchen, "demo", width=1280, height=800)
+    wait_until_whole(page)
+    page.get_by_role("button", name="Cut the power").click()
+    expect(page.locator("#stage .badge", has_text="dead")).to_have_count(3)
+    wait_until_whole(page)
+    kitchen.in_charge()
+    kitchen.put("/v1/orders/after", {"items": ["margherita"]})
+    wait_until("the order is ready", lambda: kitchen.get("/v1/orders/after")["status"] == "READY")
+    expect(page.locator("#stage .station[data-tone=bad]")).to_have_count(0)
+    expect(page.locator("[data-score=lost] dd")).to_have_text("0")

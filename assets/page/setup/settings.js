@@ -13,6 +13,7 @@ const OMITTED = {
   robot_cleaning_ms: 0,
   oven_cleaning_ms: 0,
   one_door_ovens: [],
+  guarded_cell: false,
 };
 
 /** @type {Record<string, Record<string, "s" | "min" | "h" | "">>} The numbers in each group, with their units of time. */
@@ -97,6 +98,7 @@ export const drawSettings = () =>
           field(t("setting.shelves"), amountsInput(values.shelves, setter("shelves"), { placeholder: "shelf1 4" })),
         ),
         tick(t("setting.adopt_at_once"), values.adopt_at_once, setter("adopt_at_once")),
+        tick(t("setting.guarded_cell"), values.guarded_cell, setter("guarded_cell")),
       ),
       h(
         "details",

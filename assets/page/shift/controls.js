@@ -8,14 +8,31 @@ import { h } from "../dom.js";
 import { isLost } from "../headline.js";
 import { t } from "../text.js";
 
-function hold() {
-  noteOwnHold();
-  holdAll();
+/** @type {string | null} "asked" once this page has asked for a hold in order to reach in, and "seen" once that hold is in force. */
+let walkHold = null;
+
+/**
+ * @param {string} text The key of the button's text.
+ * @param {boolean} isForWalk
+ */
+function drawHoldButton(text, isForWalk = false) {
+  const hold = () => {
+    noteOwnHold();
+    walkHold = isForWalk ? "asked" : null;
+    holdAll(isForWalk);
+  };
+  return h("button.danger", { key: "hold", disabled: !may("/v1/kitchen/hold"), onclick: hold }, t(text));
 }
 
-/** @param {string} text The key of the button's text. */
-export const drawHoldButton = text =>
-  h("button.danger", { key: "hold", disabled: !may("/v1/kitchen/hold"), onclick: hold }, t(text));
+export const drawWalkHoldButton = () => drawHoldButton("todo.hold", true);
+
+/** Returns true while the hold lasts with which this page has begun a walk. */
+export function isHeldForWalk() {
+  const isHeld = Boolean(data.kitchen?.held_zones.includes(""));
+  if (isHeld && walkHold) walkHold = "seen";
+  else if (walkHold === "seen") walkHold = null;
+  return walkHold === "seen";
+}
 
 /** "Hold all" comes last, so that it is always in the same place. */
 export function drawControls() {

@@ -16,7 +16,8 @@ import { drawRecipientsButton } from "../recipients.js";
 import { findOrder, left } from "../store.js";
 import { sayMessage, t } from "../text.js";
 import { clock, formatTime } from "../words.js";
-import { drawHoldButton } from "./controls.js";
+import { drawWalkHoldButton } from "./controls.js";
+import { drawWalk, isOnWalk } from "./walk.js";
 
 const drawPhoto = lazy(async () => (await import("../photos.js")).drawPhoto);
 
@@ -44,10 +45,11 @@ const rank = ({ kind, blocks_device }) =>
 export function drawQuestions() {
   const all = data.incidents ?? [],
     twin = all.find(({ kind }) => kind === "twin_devices");
-  return all
-    .filter(it => it.kind !== "twin_devices" || it === twin)
-    .sort((a, b) => rank(a) - rank(b))
-    .map(drawQuestion);
+  const single = all
+    .filter(it => (it.kind !== "twin_devices" || it === twin) && !isOnWalk(it))
+    .sort((a, b) => rank(a) - rank(b));
+  const urgent = single.filter(({ kind }) => URGENT.includes(kind));
+  return [...urgent.map(drawQuestion), ...drawWalk(), ...single.slice(urgent.length).map(drawQuestion)];
 }
 
 /** @param {IncidentView & { words?: string[] }} incident */
@@ -76,7 +78,7 @@ function drawQuestion(incident) {
     h(
       "div.row",
       { key: "buttons" },
-      message.values.variant === "hold" && drawHoldButton("todo.hold"),
+      message.values.variant === "hold" && drawWalkHoldButton(),
       ingredient &&
         !incident.device &&
         h("button.main", { key: "stock", onclick: () => aboutArticle("ingredient", ingredient) }, t("todo.stock")),

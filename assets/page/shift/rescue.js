@@ -12,7 +12,7 @@ import { describeSlot, isInUse, readLane } from "../line.js";
 import { ahead, idPizzas } from "../store.js";
 import { t } from "../text.js";
 import { clock } from "../words.js";
-import { drawHoldButton } from "./controls.js";
+import { drawWalkHoldButton } from "./controls.js";
 import { drawPizzaTicket } from "./ticket-data.js";
 
 /**
@@ -50,7 +50,7 @@ export const drawSteps = () =>
       "article.card.step",
       { key, class: level, "data-tone": "bad" },
       h("h3", {}, name),
-      offersHold ? drawHoldButton("todo.hold") : h("span.count", {}, time),
+      offersHold ? drawWalkHoldButton() : h("span.count", {}, time),
       text,
       pizza && [drawPizzaTicket(pizza), drawPizzaLabelButton(pizza)],
     ),
