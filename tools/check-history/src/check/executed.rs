@@ -57,7 +57,8 @@ impl Work {
             return Err(Violation::new(format!("attempt {att} of {task} was started twice"), [before, line]));
         }
         let runs = self.runs.entry(task.to_owned()).or_default();
-        if let Some(other) = runs.first() {
+        // All robots go home under one task ID, and may do so at the same time.
+        if let Some(other) = runs.iter().find(|run| task != "home" || run.device == device) {
             let why = format!("{task} was running on {} when {device} started it", other.device);
             return Err(Violation::new(why, [other.line, line]));
         }

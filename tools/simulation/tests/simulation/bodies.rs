@@ -6,6 +6,7 @@ use brigade_device_sim::sim::declare_home;
 use brigade_kitchen::{Action, DeviceId, Rules};
 use brigade_protocol::TaskStart;
 
+use crate::adapters::Gear;
 use crate::run::Simulation;
 
 /// How a robot that has stopped in a place gets out.
@@ -15,15 +16,20 @@ pub enum WayOut {
     Home,
     /// It retreats whenever it stops, and reports that it is clear.
     Retreat,
+    /// All devices are behind adapters, and their gear decides.
+    Adapter(Gear),
 }
 
 impl Simulation {
     /// Equips all robots alike, or each according to the seed.
     pub fn equip_robots(&mut self, seed: u64, way: Option<WayOut>) {
         const WAYS: [WayOut; 4] = [WayOut::Home, WayOut::Person, WayOut::Home, WayOut::Retreat];
+        if let Some(WayOut::Adapter(gear)) = way {
+            return self.install_adapters(gear);
+        }
         for (n, robot) in self.devices.iter_mut().filter(|device| device.facts.kind.is_robot()).enumerate() {
             match way.unwrap_or(WAYS[(seed >> n) as usize % WAYS.len()]) {
-                WayOut::Person => {}
+                WayOut::Person | WayOut::Adapter(_) => {}
                 WayOut::Home => robot.facts = declare_home(robot.facts.clone()),
                 WayOut::Retreat => robot.knobs.retreat_on_stop(),
             }

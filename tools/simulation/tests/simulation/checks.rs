@@ -145,7 +145,9 @@ impl Checks {
     pub fn note_events(&mut self, events: &[Event]) -> Result<(), String> {
         for event in events {
             let runs = |(task, att): &(String, u32)| {
-                self.running.get(task).is_some_and(|(at, runs)| runs == att && !self.twins.contains(at))
+                self.running
+                    .get(&name_own_task(task, *att))
+                    .is_some_and(|(at, runs)| runs == att && !self.twins.contains(at))
             };
             self.proofs.note(event, runs)?;
             match event {
@@ -192,6 +194,7 @@ impl Checks {
     fn record(&mut self, entry: &DeviceFact) -> Result<(), String> {
         let task = entry.task.clone().unwrap_or_default();
         let (device, att) = (&entry.device, entry.att.unwrap_or(0));
+        let own_task = name_own_task(&task, att);
         match entry.event.as_str() {
             "started" => {
                 let has_twin = self.twins.contains(device);
@@ -201,14 +204,14 @@ impl Checks {
                 if !self.started.insert((task.clone(), att)) {
                     return Err(format!("{task}#{att} was started twice, now on {device}"));
                 }
-                let before = self.running.insert(task.clone(), (device.clone(), att));
+                let before = self.running.insert(own_task, (device.clone(), att));
                 if let Some((other, before)) = before.filter(|(other, _)| !has_twin && !self.twins.contains(other)) {
                     return Err(format!("{device} started {task}#{att} while {other} was running #{before}"));
                 }
             }
             "finished" | "failed" | "cancelled" => {
-                if self.running.get(&task).is_some_and(|(_, running)| *running == att) {
-                    self.running.remove(&task);
+                if self.running.get(&own_task).is_some_and(|(_, running)| *running == att) {
+                    self.running.remove(&own_task);
                 }
                 if entry.code.as_deref() == Some("BLOCKED") {
                     return Err(format!("{device} found its target occupied during {task}#{att}"));
@@ -233,6 +236,11 @@ impl Checks {
         }
         Ok(())
     }
+}
+
+/// All robots go home under one task ID, and may do so at the same time.
+fn name_own_task(task: &str, att: u32) -> String {
+    if task == "home" { format!("home#{att}") } else { task.to_owned() }
 }
 
 fn refusal_of(output: &Output) -> Option<InstructionId> {

@@ -9,6 +9,7 @@ use brigade_device_sim::sim::{FaultHandle, Faults, Machine, MachineOptions, Plac
 use brigade_kitchen::{DeviceId, DeviceKind, Lane, Millis};
 use brigade_protocol::{After, Facts, Id, Message, TaskStart, Topic};
 
+use crate::adapters::Adapter;
 use crate::agenda::Event;
 use crate::bus::{Packet, Sender};
 use crate::clock::Clock;
@@ -28,6 +29,7 @@ pub struct SimDevice {
     pub knobs: FaultHandle,
     /// Machine and session, or None if the device has no power.
     pub running: Option<(Machine, Session)>,
+    pub adapter: Option<Adapter>,
     pub is_cut: bool,
     /// True if the device's outgoing messages are lost. It still receives messages.
     pub is_mute: bool,
@@ -51,6 +53,7 @@ impl SimDevice {
             clock,
             knobs,
             running: None,
+            adapter: None,
             is_cut: false,
             is_mute: false,
             broker: 0,
@@ -70,7 +73,7 @@ impl SimDevice {
 impl Simulation {
     /// Switches a device on, with a new boot ID. Any pizzas that it held are still in place.
     pub fn power_up(&mut self, device: usize) {
-        if self.devices[device].running.is_some() || self.unplugged == Some(device) {
+        if self.devices[device].running.is_some() || self.unplugged == Some(device) || self.dead.contains(&device) {
             return;
         }
         let (boot, seed) = (self.chance.any() | 1, self.chance.any());
@@ -80,7 +83,11 @@ impl Simulation {
         let shown = it.clock.at(self.now);
         self.world.record().set_time(self.now);
         let mut machine = Machine::new(options, self.world.clone());
-        let status = machine.status(self.now);
+        let mut status = machine.status(self.now);
+        if let Some(adapter) = &mut self.devices[device].adapter {
+            adapter.restart(self.now);
+            status = adapter.relay(self.now, &self.world, status, &[]);
+        }
         let session = Session::new(shown, boot, self.devices[device].facts.clone(), status);
         self.devices[device].running = Some((machine, session));
         self.trace.note(|| format!("{} has power", self.devices[device].id));
@@ -178,8 +185,11 @@ impl Simulation {
         let shown = it.clock.at(now);
         let Some((machine, session)) = &mut it.running else { return };
         let happenings = machine.poll(now);
-        let status = brigade_device::Status { hoppers, ..machine.status(now) };
+        let mut status = brigade_device::Status { hoppers, ..machine.status(now) };
         it.occupied = status.holds.iter().map(|h| h.lane).collect();
+        if let Some(adapter) = &mut it.adapter {
+            status = adapter.relay(now, &self.world, status, &happenings);
+        }
         let mut outputs = session.observe(shown, status, happenings);
         outputs.extend(session.tick(shown));
         self.handle_outputs(device, outputs);
@@ -246,6 +256,7 @@ impl Simulation {
                 if let Some((machine, _)) = &mut self.devices[device].running {
                     machine.start(now, &task);
                 }
+                self.devices[device].adapter.iter_mut().for_each(|adapter| adapter.begin_task(&task));
                 self.check_timer(&task);
                 self.check_layout(device, &task);
                 self.check_arms(&task);
@@ -261,7 +272,10 @@ impl Simulation {
             Output::Overdue(lane) => machine.on_overdue(now, lane),
             Output::SetProgram(program) => self.note_changeover(device, &program),
             Output::HeatOff(lane) => machine.heat_off(now, lane),
-            Output::LaneCleared(lane) => machine.on_lane_cleared(now, lane),
+            Output::LaneCleared(lane) => {
+                machine.on_lane_cleared(now, lane);
+                it.adapter.iter().for_each(|adapter| adapter.confirm_empty(lane));
+            }
             Output::Selftest => machine.selftest(now),
             Output::Brokers(_) => {}
             Output::NextBroker => {

@@ -3,6 +3,7 @@
 //!
 //! `make long-simulate SEEDS=10000` runs many seeds. `SEED=17 make long-simulate` runs a single seed and prints its trace.
 
+mod adapters;
 mod agenda;
 mod ambush;
 mod backend;
@@ -31,6 +32,7 @@ mod outages;
 mod people;
 mod proofs;
 mod raft;
+mod recovery;
 mod run;
 mod seen;
 mod smoke;

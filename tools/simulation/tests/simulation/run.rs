@@ -3,7 +3,7 @@
 //! There are no sockets, threads or real clocks. Everything is derived from the seed, so the same seed produces the same trace, byte for
 //! byte.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -40,6 +40,14 @@ const SAVE_MS: Millis = 30_000;
 /// Speed factor for the recipes of a scripted run, of which there are thousands.
 const SCRIPTED_SPEED: u64 = 4;
 
+/// The properties of a kitchen in which nothing happens by itself.
+#[derive(Clone, Copy)]
+pub struct Script {
+    pub way_out: WayOut,
+    pub speed: u64,
+    pub rules: Rules,
+}
+
 pub struct Simulation {
     pub now: Millis,
     pub chance: Chance,
@@ -64,6 +72,8 @@ pub struct Simulation {
     pub ambush: Option<Ambush>,
     /// The device, if any, that was unplugged to resolve an ID conflict. It is never powered up again.
     pub unplugged: Option<usize>,
+    /// The devices that have lost their power for good.
+    pub dead: BTreeSet<usize>,
     pub is_healed: bool,
     pub links: u64,
     pub tenures: u64,
@@ -149,7 +159,11 @@ impl Simulation {
 
     /// Creates a calm kitchen with default settings, in which nothing happens unless the caller makes it happen.
     pub fn scripted(seed: u64, is_shown: bool, line: &Line, way_out: WayOut) -> Self {
-        Self::build(seed, is_shown, Some(Rules::NEWEST), Some(line), Some(way_out))
+        Self::follow_script(seed, is_shown, line, Script { way_out, speed: SCRIPTED_SPEED, rules: Rules::NEWEST })
+    }
+
+    pub fn follow_script(seed: u64, is_shown: bool, line: &Line, script: Script) -> Self {
+        Self::build(seed, is_shown, Some(script.rules), Some(line), Some(script))
     }
 
     /// Returns the state of the node in charge. Only a calm kitchen always has one.
@@ -161,13 +175,13 @@ impl Simulation {
         self.kitchen_now(self.in_charge().expect("a node is in charge"))
     }
 
-    fn build(seed: u64, is_shown: bool, calm: Option<Rules>, line: Option<&Line>, scripted: Option<WayOut>) -> Self {
+    fn build(seed: u64, is_shown: bool, calm: Option<Rules>, line: Option<&Line>, scripted: Option<Script>) -> Self {
         let is_scripted = scripted.is_some();
         let mut chance = Chance::new(seed);
         let brokers = if is_scripted { 1 } else { 1 + chance.below(3) };
         let choice = [1, 2, 4, 8][chance.below(4)];
-        let speed = if is_scripted {
-            SCRIPTED_SPEED
+        let speed = if let Some(script) = scripted {
+            script.speed
         } else if calm.is_some() {
             1
         } else {
@@ -203,6 +217,7 @@ impl Simulation {
             fault_plan: FaultPlan { every_ms: 0, groups: [false; 6] },
             ambush: None,
             unplugged: None,
+            dead: BTreeSet::new(),
             is_healed: false,
             links: 0,
             tenures: 0,
@@ -223,7 +238,7 @@ impl Simulation {
         if let Some(line) = line {
             sim.install_line(line);
         }
-        sim.equip_robots(seed, scripted);
+        sim.equip_robots(seed, scripted.map(|script| script.way_out));
         sim.open(calm.is_none() && knows == Rules::NEWEST && seed.is_multiple_of(3));
         sim
     }

@@ -239,6 +239,8 @@ impl Simulation {
             2 | 3 => {
                 self.cut_off(device, 500, 60_000);
             }
+            // These always need a person, and a kitchen with adapters has none.
+            4 | 5 if self.has_adapters() => {}
             4 => self.press_stop(device),
             5 => self.plug_in_twin(),
             6 | 7 if self.devices[device].facts.kind == DeviceKind::Camera => self.blur_camera(device),

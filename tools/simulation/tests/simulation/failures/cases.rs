@@ -65,7 +65,7 @@ impl fmt::Display for Case {
     }
 }
 
-fn list_lines() -> Vec<(&'static str, Arc<Line>)> {
+pub fn list_lines() -> Vec<(&'static str, Arc<Line>)> {
     let default = Line::built_in("demo".parse().unwrap(), vec!["mqtt://127.0.0.1:1883".to_owned()]);
     let mut single = default.clone();
     single.devices.retain(|device| !["robot2", "robot4"].contains(&device.id.as_str()));
@@ -76,7 +76,7 @@ fn list_lines() -> Vec<(&'static str, Arc<Line>)> {
 }
 
 /// Returns the failures of one device. It can't shelve in a line without a shelf.
-fn list_breakdowns(line: &Line, device: usize) -> Vec<Breakdown> {
+pub fn list_breakdowns(line: &Line, device: usize) -> Vec<Breakdown> {
     use Action::{Bake, Discard, Finish, Inspect, Load, Prep, Shelve, Unload};
     use Failure::{Hangs, Jams, KeepsFailing, Manual, Refuses, Restarts, Silent};
     let it = &line.devices[device];

@@ -11,6 +11,9 @@ mod trial;
 use std::ops::Range;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+pub use cases::{Breakdown, Failure, list_breakdowns, list_lines};
+pub use trial::break_device;
+
 use cases::{Case, list_late_sensors, list_pairs, list_singles};
 use trial::{Trial, Verdict};
 

@@ -156,7 +156,7 @@ impl<'c> Trial<'c> {
     }
 }
 
-fn break_device(sim: &mut Simulation, Breakdown { device, action, failure }: Breakdown) {
+pub fn break_device(sim: &mut Simulation, Breakdown { device, action, failure }: Breakdown) {
     let knobs = sim.devices[device].knobs.clone();
     let set = |change: fn(&mut Faults)| knobs.change(change);
     match failure {
