@@ -6,6 +6,7 @@ The other arm always has a reason to enter: a pizza to unload, or the next one t
 import json
 import math
 import os
+import shutil
 import signal
 import subprocess
 import tempfile
@@ -13,7 +14,7 @@ import time
 import unittest
 from pathlib import Path
 
-from cell import open_cell
+from cell import MACHINES, NODES, open_cell
 from layout import APPROACH_Y, BELOW_RAILS_Z, HOMES, SLOT, is_home, is_in_oven
 from world import TICK_SECONDS, World
 
@@ -46,8 +47,6 @@ class Loading(unittest.TestCase):
 
     arm = "arm1"
     job = "load"
-    # Raised only if the restart is slow.
-    questions_after_restart: tuple[str, ...] = ("robot_in_the_way",)
 
     def setUp(self) -> None:
         self.cell = self.enterContext(open_cell(PROGRAM, Path(self.enterContext(tempfile.TemporaryDirectory()))))
@@ -58,8 +57,10 @@ class Loading(unittest.TestCase):
         self.left_home_at = math.inf
         self.is_caught = False
         self.world.observers.append(self.catch_arm)
-        for order in ORDERS:
-            self.cell.kitchen.place_order(order, ["margherita"])
+        # This backup knows of no transfer.
+        self.backup = str(self.cell.directory / "kitchen.backup")
+        self.run_ctl("backup", "--out", self.backup)
+        self.place_orders()
         self.cell.wait_until("the arm creeps", lambda: self.is_caught and self.drive.motion.rate == CREEPING_SPEED)
         self.assert_inside()
 
@@ -81,10 +82,7 @@ class Loading(unittest.TestCase):
         self.finish_orders()
 
     def test_protective_stop_keeps_other_arm_out(self) -> None:
-        self.drive.has_protective_stop = True
-        self.drive.speed_override = 1
-        self.cell.wait_until("staff are told", self.is_reported_in_the_way)
-        self.assert_inside()
+        self.cause_protective_stop()
         # The cook resets the stop on the teach pendant, and leaves the rest to the kitchen.
         self.drive.has_protective_stop = False
         self.finish_orders("robot_in_the_way")
@@ -95,7 +93,47 @@ class Loading(unittest.TestCase):
         self.drive.speed_override = 1
         self.assert_inside()
         self.cell.start_adapter(self.arm)
-        self.finish_orders(*self.questions_after_restart)
+        # The question is raised only if the restart is slow.
+        self.finish_orders("robot_in_the_way")
+
+    def test_power_cut_needs_no_person(self) -> None:
+        for name in list(self.cell.processes):
+            self.cell.kill_process(name)
+        self.cell.wait_until("the arm stops", lambda: not self.world.read_arm(self.arm).is_busy)
+        self.drive.speed_override = 1
+        self.assert_inside()
+        for node in NODES:
+            self.cell.start_node(node)
+        for name in MACHINES:
+            self.cell.start_adapter(name)
+        self.finish_orders("robot_in_the_way")
+
+    def test_restore_keeps_other_arm_out(self) -> None:
+        self.cause_protective_stop()
+        for node in NODES:
+            self.cell.kill_process(f"node{node}")
+            shutil.rmtree(self.cell.directory / f"node{node}")
+        self.run_ctl("restore", self.backup, "--config", str(self.cell.directory / "node1.toml"))
+        for node in NODES:
+            self.cell.start_node(node)
+        self.place_orders()
+        menu = self.cell.wait_until("staff are asked about the menu", lambda: self.find_question("menu_restored"))
+        self.run_ctl("incidents", "decide", str(menu["id"]), "resolved")
+        self.cell.wait_until("staff are told", self.find_arm_question)
+        self.assert_arm_stays_alone()
+        # No arm may move, so the cook takes the pizza away.
+        with self.world.lock:
+            self.world.occupied.clear()
+        self.move_arm_out_by_hand()
+        self.finish_orders("menu_restored", "robot_in_the_way", "remove_from_oven", "clear_lane")
+
+    def test_wrong_answer_keeps_other_arm_out(self) -> None:
+        self.cause_protective_stop()
+        self.run_ctl("incidents", "decide", str(self.find_arm_question()["id"]), "resolved")
+        self.assert_arm_stays_alone()
+        self.assertEqual(self.find_arm_question()["message"]["key"], "question.robot_disagrees")
+        self.move_arm_out_by_hand()
+        self.finish_orders("robot_in_the_way")
 
     def test_frozen_adapter_ends_motion_at_limit(self) -> None:
         adapter = self.cell.processes[self.arm]
@@ -105,12 +143,31 @@ class Loading(unittest.TestCase):
         self.cell.wait_until("max_ms has passed", lambda: time.monotonic() > limit)
         self.drive.speed_override = 1
         self.assertLess(self.measure_travel(3), STILL_DISTANCE_MAX, "the arm moves after max_ms")
-        self.cell.wait_until("staff are told", self.is_reported_in_the_way)
-        # The kitchen has now ended the transfer. This is enough time for a bake and for the other arm to arrive.
-        self.assertLess(self.measure_travel(10), STILL_DISTANCE_MAX)
-        self.assert_inside()
+        self.cell.wait_until("staff are told", self.find_arm_question)
+        # The kitchen has now ended the transfer.
+        self.assert_arm_stays_alone()
         adapter.send_signal(signal.SIGCONT)
         self.finish_orders("robot_in_the_way")
+
+    def place_orders(self) -> None:
+        for order in ORDERS:
+            self.cell.kitchen.place_order(order, ["margherita"])
+
+    def cause_protective_stop(self) -> None:
+        self.drive.has_protective_stop = True
+        self.drive.speed_override = 1
+        self.cell.wait_until("staff are told", self.find_arm_question)
+        self.cell.wait_until("the arm stops", lambda: not self.world.read_arm(self.arm).is_busy)
+        self.assert_inside()
+
+    def move_arm_out_by_hand(self) -> None:
+        """Plays the cook at the teach pendant. The arm's position sensor then answers the question."""
+        self.drive.has_protective_stop = False
+        for pose in (self.world.read_arm(self.arm).pose._replace(y=APPROACH_Y), HOMES[self.arm]):
+            with self.world.lock:
+                self.drive.start_motion(pose, 2)
+                motion = self.drive.motion
+            self.cell.wait_until("the motion ends", motion.is_over)
 
     def catch_arm(self) -> None:
         pose = self.drive.measure_pose()
@@ -124,6 +181,11 @@ class Loading(unittest.TestCase):
     def assert_inside(self) -> None:
         pose = self.world.read_arm(self.arm).pose
         self.assertTrue(is_in_oven(pose), pose)
+
+    def assert_arm_stays_alone(self) -> None:
+        """Waits long enough for a bake, and for the other arm to arrive."""
+        self.assertLess(self.measure_travel(10), STILL_DISTANCE_MAX)
+        self.assert_inside()
 
     def measure_travel(self, seconds: float) -> float:
         """Returns the blade's greatest distance from its present position during the next `seconds`."""
@@ -146,17 +208,18 @@ class Loading(unittest.TestCase):
         outcomes = [it["outcome"] for pizza in pizzas for it in pizza["attempts"] if it["job"] == self.job]
         return [outcome for outcome in outcomes if not outcome.startswith("NOT_STARTED")]
 
-    def is_reported_in_the_way(self) -> bool:
+    def find_question(self, kind: str, device: str | None = None) -> dict | None:
         incidents = self.cell.read("incidents?open=true")["items"]
-        return any(it["kind"] == "robot_in_the_way" and it["device"] == self.arm for it in incidents)
+        return next((it for it in incidents if it["kind"] == kind and it.get("device") == device), None)
+
+    def find_arm_question(self) -> dict | None:
+        return self.find_question("robot_in_the_way", self.arm)
 
     def finish_orders(self, *expected_kinds: str) -> None:
         def is_finished() -> bool:
             are_ready = all(self.cell.kitchen.get_order(order)["status"] == "READY" for order in ORDERS)
             for incident in self.cell.read("incidents")["items"]:
                 self.assertIn(incident["kind"], expected_kinds, incident["question"])
-                if incident["open"] and incident["kind"] == "clear_lane":
-                    self.clear_peel(incident)
             return are_ready
 
         self.cell.wait_until("all orders are ready", is_finished)
@@ -165,13 +228,6 @@ class Loading(unittest.TestCase):
         self.assertEqual(self.world.occupied, set())
         self.assertTrue(all(is_home(arm, self.world.read_arm(arm).pose) for arm in HOMES))
         self.has_passed = True
-
-    def clear_peel(self, incident: dict) -> None:
-        """Plays the cook, who takes the pizza away. The peel's sensor then answers the question."""
-        self.assertEqual(incident["device"], self.arm, incident["question"])
-        with self.world.lock:
-            self.assertFalse(self.world.read_arm(self.arm).is_busy, "the cook is sent to a moving arm")
-            self.world.occupied.discard(self.arm)
 
     def print_evidence(self) -> None:
         if self.has_passed:
@@ -185,5 +241,3 @@ class Loading(unittest.TestCase):
 class Unloading(Loading):
     arm = "arm2"
     job = "unload"
-    # The new adapter does not know the pizza on the peel.
-    questions_after_restart = ("robot_in_the_way", "clear_lane")
