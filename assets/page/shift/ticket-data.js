@@ -42,7 +42,7 @@ export function toPizzaTicket(id, order = findOrderOfPizza(id)) {
 }
 
 /**
- * Every request to handle a pizza shows this, so that nobody takes it for a similar one.
+ * Every request to handle a pizza shows this, so that staff can tell it from a similar pizza.
  * @param {string} id
  * @param {Order} [order]
  */

@@ -12,7 +12,7 @@ import { drawWalkHoldButton, isHeldForWalk } from "./controls.js";
 
 /** @typedef {IncidentView} Task */
 
-/** A tap must never say by the way that these robots are out: nobody was asked to move them, or they disagree. */
+/** A tap for another task must not confirm that these robots are out. Staff were not asked to move them, or they report otherwise. */
 const APART = ["question.robot_awaits_homing", "question.robot_awaits_hands", "question.robot_disagrees"];
 
 /** @param {Task} incident */

@@ -384,7 +384,7 @@ predicates! {
     indexes_statuses: Self::STATUS_INDEX,
     /// A report of timely success withdraws the failure and the quarantine that its delay has caused.
     withdraws_blame: Self::WITHDRAWN_BLAME,
-    /// An allergen that nobody has stated is unknown, and consent covers only the conflicts that were shown.
+    /// An allergen without a statement is unknown, and consent covers only the conflicts that were shown.
     doubts_unstated: Self::STATED_ALLERGENS,
     /// A note that speaks of an allergy is read, and a note by staff is kept apart from it.
     reads_notes: Self::STATED_ALLERGENS,

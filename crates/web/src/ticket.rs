@@ -34,7 +34,7 @@ impl LineView {
 #[derive(Clone, Debug, Serialize, ToSchema)]
 #[non_exhaustive]
 pub struct ItemAllergens {
-    /// Allergens about which nobody has said anything. The item may contain them.
+    /// Allergens that are not stated as present or absent. The item may contain them.
     #[schema(value_type = Vec<String>)]
     allergens_unknown: Allergens,
     /// Allergens that the guest who gets this item avoids.

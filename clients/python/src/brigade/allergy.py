@@ -60,7 +60,7 @@ class Line(TypedDict, total=False):
 
 
 class ItemAllergens(TypedDict):
-    """The allergens of an item that nobody has stated, and those that its guest avoids."""
+    """An item's unknown allergens, and the allergens that its guest avoids."""
 
     allergens_unknown: list[str]
     avoid_allergens: list[str]

@@ -50,7 +50,7 @@ impl Mapping {
     }
 }
 
-/// Returns the note for a question and its answer. The shop's own wording is no reason to ask staff, unless the answer refers to it.
+/// Returns the note for a question and its answer. Staff are asked about the question's wording only if the answer refers to it.
 pub(super) fn write_answer(question: &str, answer: &str) -> String {
     let is_plain = |note: &str| speaks_of_allergy(note) && read_note(note).unread.is_none();
     let whole = format!("{question}: {answer}");

@@ -50,7 +50,7 @@ pub(crate) struct DetailedOffer {
     /// The same for each option.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     option_allergen_details: BTreeMap<OptionId, AllergenDetails>,
-    /// Allergens about which nobody has said anything. The dish may contain them.
+    /// Allergens that are not stated as present or absent. The dish may contain them.
     #[serde(default, skip_serializing_if = "Allergens::is_empty")]
     #[schema(value_type = Vec<String>)]
     allergens_unknown: Allergens,

@@ -37,7 +37,7 @@ pub struct Label {
     pub allergens: Vec<String>,
     pub allergen_details: AllergenDetails,
     pub allergens_unconfirmed: bool,
-    /// Allergens about which nobody has said anything.
+    /// Allergens that are not stated as present or absent.
     pub allergens_unknown: Vec<String>,
     /// Allergens that the guest who gets this pizza avoids.
     pub avoided: Vec<String>,

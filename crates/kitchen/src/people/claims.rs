@@ -1,6 +1,6 @@
 //! Lets robots keep a job until a person has said that they will do it. Since rules version 11.
 //!
-//! In a guarded cell, nobody reaches in without notice. A request for hands is therefore only an alarm at first. It locks its station, and
+//! In a guarded cell, staff give notice before they reach in. A request for hands is thus only an alarm at first. It locks its station, and
 //! keeps robots from going home, once a person has claimed it. A claim is never taken back, because hands may be inside from then on.
 
 use crate::message::Denial;
@@ -51,7 +51,7 @@ pub(crate) fn claim_incident(kitchen: &mut Kitchen, id: u64) -> Result<Reply, De
     Ok(if has_changed { Reply::Done } else { Reply::Unchanged })
 }
 
-/// Treats all incidents as claimed once the cell is no longer guarded.
+/// Treats all incidents as claimed if the setting `guarded_cell` is off.
 pub(super) fn review_claims(kitchen: &mut Kitchen) {
     if !kitchen.settings().guarded_cell {
         end_waiting(kitchen, |_| true);

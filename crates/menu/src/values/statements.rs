@@ -10,7 +10,7 @@ use super::allergens::{OTHER, SEPARATORS};
 use super::terms::Term;
 use super::{NONE, declares_none, fold, parse_allergens};
 
-/// Precedes a list that nobody has confirmed.
+/// Precedes a list that still needs a person's confirmation.
 const UNCONFIRMED: &str = "unconfirmed";
 /// Precedes the allergens about which nothing is stated. On its own, it stands for all that the cell does not list.
 pub(crate) const UNKNOWN: &str = "unknown";

@@ -70,7 +70,8 @@ impl Allergy {
         self.avoid.extend(named.into_iter().chain(for_all.iter().cloned()));
     }
 
-    /// Follows a change of the order's items. If one of two equal items has left, nobody knows whose, so the other avoids both allergies.
+    /// Follows a change of the order's items. If one of two equal items is removed, the other may be for either guest,
+    /// so it avoids both allergies.
     pub fn align(&mut self, items: &[Item]) {
         let mut dishes = self.exemptions.dishes.clone();
         let digests: Vec<String> = items.iter().filter(|_| !dishes.is_empty()).map(digest_item).collect();

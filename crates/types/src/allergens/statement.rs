@@ -23,7 +23,7 @@ pub struct Statement {
     pub details: AllergenDetails,
     /// True if the list may be wrong or incomplete.
     pub is_unconfirmed: bool,
-    /// The allergens about which nobody has said anything. See `with_free_of`.
+    /// The allergens that are not stated as present or absent. See `with_free_of`.
     pub unknown: Allergens,
 }
 

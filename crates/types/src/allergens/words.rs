@@ -36,7 +36,7 @@ pub fn speaks_of_allergy(text: &str) -> bool {
     TOPICS.split('|').any(|part| text.contains(part))
 }
 
-/// Returns true for an answer such as "No, thanks". One that names any food is no denial: "no nuts" may mean the opposite.
+/// Returns true for an answer such as "No, thanks". Returns false if it names a food, because "no nuts" may state an allergy.
 pub fn is_denial(answer: &str) -> bool {
     let words = split_words(answer);
     let is_plain = |word: &String| [DENYING, TOPIC_WORDS, FILLERS].iter().any(|list| has(list, word));

@@ -25,7 +25,7 @@ brigade_api::define_offer_view! {
     /// The details of the options' allergens, keyed by ID.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub option_allergen_details: BTreeMap<OptionId, AllergenDetails>,
-    /// Allergens about which nobody has said anything. The dish may contain them.
+    /// Allergens that are not stated as present or absent. The dish may contain them.
     #[serde(default, skip_serializing_if = "Allergens::is_empty")]
     #[schema(value_type = Vec<String>)]
     pub allergens_unknown: Allergens,

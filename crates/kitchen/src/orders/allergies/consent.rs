@@ -1,6 +1,6 @@
 //! Refuses a local order or edit with a conflict, and records its caller's consent.
 //!
-//! A refusal names every conflict that consent would cover, so nobody accepts a conflict that they were not shown.
+//! A refusal names every conflict that consent would cover, so a person sees each conflict before accepting it.
 
 use std::collections::BTreeSet;
 
