@@ -95,6 +95,15 @@ impl Day {
             shown["report"]["statistics"]["menu_revision"] == saved["revision"]
         };
         retry("the menu at the backend", has_arrived).await;
+        // The whole menu follows the report. Until it has arrived, the backend takes "may contain" for "contains".
+        let path = format!("/v1/menu?kitchen=kitchen{}", kitchen + 1);
+        let has_traces = async || {
+            let menu = self.call(None, Method::GET, &path, &Value::Null).await;
+            [&menu["items"], &menu["sold_out"]].into_iter().flat_map(list).all(|dish| self.truth.shows_traces(&dish))
+        };
+        if self.is_plain {
+            retry("the traces at the backend", has_traces).await;
+        }
     }
 
     /// Shows conflicts to a person, who accepts some of them.

@@ -127,6 +127,15 @@ impl Truth {
         form
     }
 
+    /// Returns true if a dish in the backend's menu names its own traces, and those of its topping.
+    pub fn shows_traces(&self, dish: &Value) -> bool {
+        let names_traces = |food: &str, details: &Value| {
+            self.0.get(food).is_none_or(|food| food.traces.iter().all(|tag| details["may_contain"][tag].is_array()))
+        };
+        names_traces(dish["recipe"].as_str().unwrap(), &dish["allergen_details"])
+            && (dish["options"][TOPPING].is_null() || names_traces(TOPPING, &dish["option_allergen_details"][TOPPING]))
+    }
+
     /// Returns the worst that is true of an item and an allergen.
     fn find_cause(&self, item: &Value, allergen: &str) -> Option<&'static str> {
         let foods = Vec::from_iter(list_parts(item).into_iter().map(|part| &self.0[part]));
