@@ -32,11 +32,13 @@ impl Step<'_> {
 
     /// Returns true if the entry writes other rows than it would under the older rules version.
     fn differs_from(&self, older: Rules) -> bool {
+        if self.before.rules() <= older {
+            return false;
+        }
         let mut stored: InMemory = self.before.rows().into_iter().collect();
         stored.insert(rows::meta_key(), rows::encode(&Meta { rules: older, ..self.before.meta() }));
         let mut kitchen = Kitchen::from_rows(stored).expect("the rows are valid");
-        self.before.rules() > older
-            && kitchen.apply(self.after.index(), self.entry, self.archive).rows != self.applied.rows
+        kitchen.apply(self.after.index(), self.entry, self.archive).rows != self.applied.rows
     }
 }
 
@@ -204,14 +206,12 @@ fn every_command_occurs_in_each_script_since_its_rules_version() {
     let error = serde_json::from_value::<Command>(json!("none")).expect_err("there is no such command").to_string();
     let commands: Vec<&str> = error.split('`').skip(3).step_by(2).collect();
     assert!(commands.contains(&"place_order"), "{error}");
-    let scripts: Vec<Vec<Entry>> = (1..=Rules::NEWEST.0).map(|rules| read_script(Rules(rules))).collect();
+    let describe = |entry: &Entry| (name_command(&entry.command), entry.command.since());
+    let scripts: Vec<BTreeSet<_>> =
+        (1..=Rules::NEWEST.0).map(|rules| read_script(Rules(rules)).iter().map(describe).collect()).collect();
     for name in commands {
-        let find_uses = |script: &[Entry]| -> Vec<Rules> {
-            script
-                .iter()
-                .filter(|entry| name_command(&entry.command) == name)
-                .map(|entry| entry.command.since())
-                .collect()
+        let find_uses = |script: &BTreeSet<(String, Rules)>| -> Vec<Rules> {
+            script.iter().filter(|(used, _)| used == name).map(|(_, since)| *since).collect()
         };
         let since = scripts.last().and_then(|newest| find_uses(newest).into_iter().min());
         let since = since.unwrap_or_else(|| panic!("add the command {name} to the script"));
