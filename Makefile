@@ -15,7 +15,7 @@ MONTH_RELEASE := 1b92e07b
 # With --workspace, all suites use the same features, so switching between them rebuilds nothing.
 TEST   := scripts/require-tests $(CARGO) test --workspace --config .cargo/optimised.toml
 # For suites that need no optimisation. It shares the build of `make test`.
-TEST_LIGHT := scripts/require-tests $(CARGO) test --workspace
+TEST_LIGHT := $(if $(ONE_TEST_BUILD),$(TEST),scripts/require-tests $(CARGO) test --workspace)
 TARGET := $(or $(CARGO_TARGET_DIR),target)
 # Builds the program as `make test-heavy` does, so that a suite that follows it compiles nothing again.
 BUILD_TESTED := $(CARGO) build --quiet --profile test --config .cargo/optimised.toml
