@@ -17,9 +17,17 @@ const DRAIN_LIMIT: Duration = Duration::from_millis(200);
 
 /// Returns the command's last messages. The backup's path is passed in a variable, so that no character in it can change the command.
 pub(super) async fn run_command(command: &str, backup: &Path, limit: Duration) -> io::Result<String> {
-    let mut shell = Command::new("sh");
-    shell.args(["-c", command]).env("BACKUP_FILE", backup).process_group(0);
-    let mut child = shell.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn()?;
+    let start = |shell: &[&str]| {
+        let mut child = Command::new(shell[0]);
+        // A failure of any step, also within a pipeline, must fail the copy.
+        child.args(&shell[1..]).args(["-e", "-o", "pipefail", "-c", command]).env("BACKUP_FILE", backup);
+        child.process_group(0).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn()
+    };
+    // The `sh` of Debian 12 lacks `pipefail`. That of BusyBox has it.
+    let mut child = match start(&["bash", "--posix"]) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => start(&["sh"]),
+        started => started,
+    }?;
     let _group = ProcessGroup(child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)));
     let mut errors = child.stderr.take().expect("the stream is piped");
     let mut output = Vec::new();
@@ -70,6 +78,14 @@ mod tests {
     #[tokio::test]
     async fn background_process_does_not_delay_the_result() {
         assert_eq!(run_command("echo done >&2; sleep 1000 &", Path::new(""), LIMIT).await.unwrap(), "done");
+    }
+
+    #[tokio::test]
+    async fn failure_of_any_step_fails_the_copy() {
+        for command in ["false | cat", "false; true", "(false; true)", "name=$(false; true); true"] {
+            assert!(run_command(command, Path::new(""), LIMIT).await.is_err(), "{command}");
+        }
+        run_command("false || true; true | cat", Path::new(""), LIMIT).await.unwrap();
     }
 
     #[tokio::test]
