@@ -125,6 +125,7 @@ fn describe_copies(text: &mut String, command: Option<&str>) -> Result<()> {
     writeln!(
         text,
         "\nSet this storage up on each new machine. With rclone, create the file above, and use `rclone lsf` and `rclone copy`.\n\
+         The passwords in it are obscured, so don't type them into `rclone config`. A wrong one gives an empty list, and no error.\n\
          The newest copy has the latest time in its NAME. The storage's own times can be those of a late upload."
     )?;
     Ok(writeln!(text, "\nAny other password or key file for that storage: {BLANK}")?)
