@@ -17,7 +17,7 @@ use rocksdb::WriteBatch;
 
 use brigade_kitchen::{Kitchen, Token, invariants};
 use brigade_net::clock::wall_ms;
-use brigade_net::files::sync_directory;
+use brigade_net::files::{create_private_directory, sync_directory};
 
 use super::super::fatal::Fatal;
 use super::super::options::Options;
@@ -37,6 +37,8 @@ const OLDEST_S: u64 = 1_700_000_000;
 /// so this is a safeguard in case the clock is wrong.
 const INDICES_AHEAD: u64 = 1_000_000;
 const BATCH_BYTES_MAX: usize = 1 << 20;
+/// Every new ext4 volume has this directory, which belongs to root.
+const LOST_AND_FOUND: &str = "lost+found";
 
 /// The result of a restore.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -84,7 +86,7 @@ pub fn restore(from: &Path, options: &Options, incarnation: Option<u32>) -> Resu
 
 fn is_empty_or_missing(dir: &Path) -> io::Result<bool> {
     match fs::read_dir(dir) {
-        Ok(mut entries) => Ok(entries.next().is_none()),
+        Ok(mut entries) => Ok(entries.all(|entry| entry.is_ok_and(|entry| entry.file_name() == LOST_AND_FOUND))),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(true),
         Err(error) => Err(error),
     }
@@ -93,7 +95,7 @@ fn is_empty_or_missing(dir: &Path) -> io::Result<bool> {
 /// Writes the data directory. Returns the restored tokens.
 fn fill(from: &Path, options: &Options, restored: &Restored) -> io::Result<Vec<Token>> {
     let dir = options.data_dir.as_path();
-    fs::create_dir_all(dir)?;
+    create_private_directory(dir)?;
     let mut identity = Identity { fresh: false, ..Identity::new(&options.cluster, options.node_id) };
     let db = dir.join("db");
     let store = Store::open(&db, true, Fatal::default())?;
@@ -149,6 +151,9 @@ fn change_owner(path: &Path, owner: &fs::Metadata) -> io::Result<()> {
     use std::os::unix::fs::{MetadataExt, chown};
     for entry in fs::read_dir(path)? {
         let entry = entry?;
+        if entry.file_name() == LOST_AND_FOUND {
+            continue;
+        }
         if entry.file_type()?.is_dir() {
             change_owner(&entry.path(), owner)?;
         }

@@ -198,6 +198,9 @@ async fn invalid_restore_is_rejected_and_writes_nothing() {
         assert!(matches!(refusal(&good, None), Error::Damaged { .. }), "cut at {at}");
     }
     assert!(!good.data_dir.exists());
+    fs::write(&copy, &bytes).unwrap();
+    fs::create_dir_all(good.data_dir.join("lost+found")).unwrap();
+    restore(&copy, &good, None).expect("a new volume counts as empty");
 }
 
 fn files(dir: &Path) -> Vec<(PathBuf, u64)> {
