@@ -6,6 +6,7 @@
 mod duplicates;
 mod lines;
 mod numbers;
+mod size;
 mod surrogates;
 
 use serde::de::{DeserializeOwned, Error as _};
@@ -23,6 +24,7 @@ const MENDED_FIELDS_MAX: usize = 48;
 
 /// Parses a document.
 pub fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Error> {
+    size::check_parts(bytes)?;
     let bytes = &surrogates::replace_unpaired(skip_mark(bytes));
     // Deep nesting is valid JSON, so it is an error of the data and not of the syntax.
     let text = duplicates::check_keys(bytes)
