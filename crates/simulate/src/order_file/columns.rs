@@ -52,6 +52,8 @@ const ROLES: [(Role, &str, &str); 11] = [
     (Role::Total, "total", "grosssales grossprice totalprice linetotal gesamtpreis"),
 ];
 
+const DATES_WITH_TIME: [&str; 3] = ["datetime", "orderdatetime", "timestamp"];
+
 /// Headers that the user named, such as `time=Uhrzeit,dish=Artikel`. An empty header means that no column has the role.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Columns(BTreeMap<Role, String>);
@@ -71,7 +73,13 @@ impl Columns {
         // Shopify repeats only the order's name on each of its rows.
         let is_shopify = find("lineitemname").is_some() && !self.0.contains_key(&Role::Order);
         let order = find_free("name").filter(|_| is_shopify).map(|column| (Role::Order, column));
-        usual.chain(order).chain(named.clone()).collect()
+        let mut layout: Layout = usual.chain(order).collect();
+        // Without a column for the time, a date that includes one is worth more than a bare date.
+        if !layout.contains_key(&Role::Time) && !named.contains_key(&Role::Time) && layout.contains_key(&Role::Date) {
+            layout.extend(DATES_WITH_TIME.into_iter().find_map(find_free).map(|column| (Role::Date, column)));
+        }
+        layout.extend(named.clone());
+        layout
     }
 
     /// Returns the reason why `layout` is not enough to read orders.

@@ -152,8 +152,9 @@ impl Table<'_> {
     fn explain_gap(&self, gap: &str) -> BadPlan {
         let quote = |cell: &String| format!("{:?}", cell.chars().take(40).collect::<String>());
         let cells: Vec<String> = self.header.cells.iter().take(40).map(quote).collect();
+        let advice = if self.layout.is_empty() { "The file needs a header row; name its columns" } else { "Name it" };
         BadPlan(format!(
-            "{gap}. Line {} has {}. The file needs a header row; name its columns as in --columns date=Day,time=Clock,dish=Article",
+            "{gap}. Line {} has {}. {advice} as in --columns date=Day,time=Clock,dish=Article",
             self.header.line,
             cells.join(", ")
         ))

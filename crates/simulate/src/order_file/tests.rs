@@ -173,3 +173,11 @@ fn quantity_with_three_decimals_follows_decimal_mark_of_prices() {
     let mixed = parse_with("time;dish;qty;price\n18:00;Funghi;1.000;9,50", &Options::default());
     assert!(mixed.err().unwrap().contains("could be 1 or 1000"));
 }
+
+#[test]
+fn date_with_time_is_preferred_and_header_is_not_asked_for_again() {
+    let export = "date,datetime,coffee_name\n2024-03-01,2024-03-01 10:15:50,a\n2024-03-01,2024-03-01 10:16:00,a\n";
+    let error = parse_with(export, &Options::default()).err().unwrap();
+    assert!(error.contains("Name it as in --columns") && !error.contains("header row"), "{error}");
+    assert_eq!(list_times(&parse(export.replace("coffee_name", "dish"))), [0, 10]);
+}
