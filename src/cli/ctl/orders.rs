@@ -252,8 +252,9 @@ fn describe(o: &OrderView, json: &Value) -> String {
     let status = format!("{} ({})", describe_status(o), text(&o.classic_status));
     let mut lines = vec![
         ("order", text(&o.id)),
-        ("number", text(o.number)),
+        ("number", o.daily_number.map_or_else(|| text(o.number), text)),
         ("daily number", text(o.daily_number)),
+        ("serial number", text(o.number)),
         ("guest", describe_guest(o)),
         ("reference", text(&o.reference)),
         ("status", status),
