@@ -1,5 +1,7 @@
 //! Database errors.
 
+use sqlx::migrate::MigrateError;
+
 /// Why a database operation failed.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
@@ -10,8 +12,8 @@ pub enum Error {
     #[error("the file specified by webhooks.ca can't be used")]
     WebhookAuthority(#[source] brigade_net::tls::Error),
     /// The schema can't be migrated.
-    #[error("the database schema can't be migrated")]
-    Migrate(#[source] sqlx::migrate::MigrateError),
+    #[error("{}", explain_migration(.0))]
+    Migrate(#[source] MigrateError),
     /// The SQLite file can't be copied before a migration. The database is unchanged.
     #[error("the database was not upgraded, because it can't be copied to {}. Make room for that file", path.display())]
     Backup { path: std::path::PathBuf, source: sqlx::Error },
@@ -27,6 +29,15 @@ pub enum Error {
     /// Every attempt conflicted with a concurrent write to the same row.
     #[error("other writers kept changing the same row: try again")]
     Contention,
+}
+
+fn explain_migration(error: &MigrateError) -> &'static str {
+    match error {
+        MigrateError::VersionMissing(_) => {
+            "a later release has upgraded this database. Install that release again, or restore a backup from before the upgrade"
+        }
+        _ => "the database schema can't be migrated",
+    }
 }
 
 impl Error {
