@@ -162,7 +162,7 @@ def make_mistakes(month, box):
     output = box.fail("brigade doctor")
     check_finding(output, "brigade has stopped", "typo")
     check_finding(output, "next boot", "systemctl enable brigade")
-    assert "control computer is down" in month.phone.wait_for("/kitchen", "kitchen.warning")
+    assert "is down" in month.phone.wait_for("/kitchen", "kitchen.warning")
     path.write_text(text.replace("/var/lib/brigade/backups", "/opt/backups"))
     check_finding(box.fail("brigade doctor"), "/opt/backups", "ReadWritePaths")
     path.write_text(text)
@@ -197,7 +197,7 @@ def live_through_a_month(network):
     month.check_doctors([*boxes, office, devices[0]])
 
     boxes.pop().stop()
-    assert "control computer is down" in month.phone.wait_for("/kitchen", "kitchen.warning")
+    assert "is down" in month.phone.wait_for("/kitchen", "kitchen.warning")
     boxes.append(month.add("box4", PACKAGE))
     with month.event("stolen box", box):
         assert month.type_section("operate/tls.md", "Replace the keys") <= 3

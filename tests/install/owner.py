@@ -80,11 +80,21 @@ def phone_rings_for_red_and_silence_and_again_when_they_end(network):
     assert "robots" in phone.wait_for("/kitchen", "kitchen.alarm")
     assert "main-street" in phone.wait_for("/office", "kitchen.silent")
     kitchen.restart(boxes[1])
-    assert "One control computer is down" in phone.wait_for("/kitchen", "kitchen.warning")
+    assert "is down" in phone.wait_for("/kitchen", "kitchen.warning")
     kitchen.restart(boxes[2])
     assert "All well" in phone.wait_for("/kitchen", "kitchen.ok")
     assert "main-street" in phone.wait_for("/office", "kitchen.reachable")
     assert not any(kind.startswith("order.") for _, kind, _ in phone.messages)
+
+    # A standing alarm hides no later problem, and head office's receiver hears the same as the kitchen's.
+    box.run("brigade ctl hold --reason cleaning")
+    assert all("cleaning" in phone.wait_for(path, "kitchen.alarm") for path in ("/kitchen", "/office"))
+    follower = next(other for other in boxes if other is not kitchen.find_leader(boxes))
+    follower.stop()
+    for path in ("/kitchen", "/office"):
+        text = phone.wait_for(path, "kitchen.alarm")
+        assert text.startswith(f"Control computer {boxes.index(follower) + 1} is down."), text
+        assert "Still: Stopped" in text, text
 
 
 def alarm_outlives_its_sender_and_follows_a_corrected_address(network):

@@ -102,6 +102,20 @@ def test_message_of_later_release_is_shown_as_sent(chain, office):
     shoot(office, "office-question")
 
 
+def test_problems_and_nodes_of_a_kitchen_are_shown(chain, office):
+    report = chain.call("GET", "/v1/kitchens/kitchen1")["report"]
+    token = chain.call("PUT", "/v1/kitchens/sick", {})["token"]
+    summary, cure = ({"key": "later", "values": {}, "text": text} for text in (HOSTILE_NAME, "Mend it."))
+    problem = {"cause": "x", "level": "upkeep", "since": "2027-01-03T10:00:00Z", "summary": summary, "cure": cure}
+    health = {"problems": [problem], "nodes": [{"node": 2, "state": "down", "version": "0.6.1"}]}
+    request = {"v": 1, "series": "s", "as_of": 1, "first": 1, "report": report, "health": health}
+    chain.call("POST", "/v1/kitchens/sick/exchange", request, token)
+    show(office, "kitchen/sick")
+    for text in (f"{HOSTILE_NAME}Mend it.", "2Down0.6.1", "No backup has been copied"):
+        expect(office.locator("main")).to_contain_text(text)
+    inspect(office, "office-problems")
+
+
 def test_area_with_swapped_coordinates_is_refused(chain, office):
     show(office, "kitchen/kitchen1")
     expect(office.locator(".devices")).not_to_be_empty()

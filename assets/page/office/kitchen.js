@@ -1,12 +1,13 @@
-// One kitchen as head office sees it: its staff's headline, questions, devices, hours, area, escalations, orders and log.
+// One kitchen as head office sees it: its staff's headline, questions, devices, problems, hours, area, escalations, orders and log.
 
-/** @import { EscalationView, HoursView, KitchenOverview, KitchenView, LogPage, OrderPage, Report } from "backend-api" */
+/** @import { EscalationView, HoursView, KitchenHealthView, KitchenOverview, KitchenView, LogPage, OrderPage, Report } from "backend-api" */
 
 import { h } from "../dom.js";
 import { locale, t, translate } from "../text.js";
 import { formatTime, minutes, nameBriefly, tone } from "../words.js";
 import { read } from "./api.js";
 import { drawArea } from "./area.js";
+import { drawHealth } from "./health.js";
 import { drawCells, drawEscalations, drawList, drawOrders, drawStatus, say } from "./lists.js";
 import { sayLine } from "./log.js";
 
@@ -29,14 +30,22 @@ export async function load(id) {
   const name = encodeURIComponent(id);
   /** @type {KitchenView} */
   const kitchen = await read(`/v1/kitchens/${name}`);
-  /** @type {[{ items: EscalationView[] }, OrderPage, LogPage]} */
-  const [escalations, orders, log] = await Promise.all([
+  /** @type {[{ items: EscalationView[] }, OrderPage, LogPage, { items: KitchenHealthView[] }]} */
+  const [escalations, orders, log, reports] = await Promise.all([
     read(`/v1/escalations?kitchen=${name}&limit=20`),
     read(`/v1/orders?kitchen=${name}&limit=10`),
     read(`/v1/logs?kitchen=${name}&latest=true&limit=400`),
+    read(`/v1/kitchen-problems?kitchen=${name}`),
   ]);
   const report = /** @type {Partial<Stored<Report>> | null} */ (kitchen.report);
-  return { kitchen, report, escalations: escalations.items, orders: orders.items, log: log.items };
+  return {
+    kitchen,
+    report,
+    health: reports.items.at(0),
+    escalations: escalations.items,
+    orders: orders.items,
+    log: log.items,
+  };
 }
 
 /** @typedef {Awaited<ReturnType<typeof load>>} KitchenData */
@@ -62,7 +71,7 @@ export function headline({ kitchen, report }) {
 }
 
 /** @param {KitchenData} data */
-export function draw({ kitchen, report, escalations, orders, log }) {
+export function draw({ kitchen, report, health, escalations, orders, log }) {
   const version = report && (report.rules ? t("backend.version", report) : t("backend.old_version"));
   const facts = [
     report && t("orders.summary", report),
@@ -88,6 +97,7 @@ export function draw({ kitchen, report, escalations, orders, log }) {
     h("p.soft", {}, facts.filter(Boolean).join(" · ")),
     kitchen.configuration_refused && h("p.warn", {}, t("cluster.refused", { reason: kitchen.configuration_refused })),
     report?.overview && drawLine(report.overview, kitchen.status),
+    drawHealth(health),
     drawEscalations(escalations),
     h("div.halves", { key: "halves" }, drawHours(kitchen.hours), drawArea(kitchen)),
     drawOrders(orders, titles),

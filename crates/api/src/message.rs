@@ -68,6 +68,12 @@ impl Message {
     }
 }
 
+impl From<Message> for brigade_protocol::overview::Sentence {
+    fn from(message: Message) -> Self {
+        Self { text: message.to_english(), key: message.key, values: message.values }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,13 +1,17 @@
-//! Tells the owner when a kitchen has gone silent or is back, and when the backend's backups fail. Each instance sends these messages.
+//! Tells the owner of each kitchen's problems, of kitchens that have gone silent, and of the backend's own upkeep.
+//!
+//! Each instance sends these messages. At its start, it learns from the delivery log what each receiver knows.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use brigade_net::backups::Status;
 use brigade_protocol::Id;
+use brigade_protocol::health::KitchenProblem;
 use brigade_types::webhook::AlertLog;
-use brigade_web::webhook::alerts::{ALERTS, Alert, Outbox, Receiver, convert_pause};
-use brigade_web::webhook::{Damper, Problems, dispatch};
+use brigade_web::Message;
+use brigade_web::webhook::alerts::{ALERTS, Alert, Outbox, Receiver, UPKEEP, convert_pause};
+use brigade_web::webhook::{Damper, ProblemList, Problems, Severity, dispatch};
 
 use crate::Backend;
 use crate::store::{self, Error, Store};
@@ -21,7 +25,7 @@ const SOURCE: &str = "head office";
 
 /// Runs until this future is dropped.
 pub(crate) async fn follow(backend: Backend) {
-    let mut alerting = Alerting::default();
+    let mut alerting = Alerting { began_wall: backend.core.now().wall, ..Alerting::default() };
     let sending = dispatch(alerting.outbox.clone(), backend.webhook_sender.clone());
     let checking = async {
         loop {
@@ -42,6 +46,9 @@ struct Alerting {
     /// The number of the last attempt that has been stored.
     recorded: u64,
     logs: BTreeMap<String, AlertLog>,
+    /// True once `receivers` and `logs` have been read.
+    is_loaded: bool,
+    began_wall: u64,
 }
 
 impl Alerting {
@@ -50,30 +57,66 @@ impl Alerting {
         let silent = self.observe_kitchens(&list_silent(backend), now.ms);
         let mut present = list_problems(&backend.housekeeping.backups.borrow());
         present.extend(self.list_failing_receivers());
-        let problems = self.problems.observe(&present, now.ms).unwrap_or_default();
+        let own = self.problems.follow(present, &[], now.ms);
         self.record_attempts(backend).await;
-        let attempts = self.outbox.list_attempts();
-        let are_all_green = attempts.iter().all(|last| last.result.is_delivered && last.notice.reference.is_empty());
+        let are_all_green = self.logs.values().flat_map(AlertLog::list_open_topics).all(|topic| !is_reported(topic));
+        let kitchens = list_kitchen_problems(backend, are_all_green);
+        let is_well = silent.is_empty() && own.lasting.is_empty() && kitchens.is_empty();
         // The database is asked only when there may be something to send.
-        if silent.is_empty() && problems.is_empty() && are_all_green && self.outbox.is_empty() {
+        if self.is_loaded && is_well && are_all_green && self.outbox.is_empty() {
             return;
         }
-        if let Ok(receivers) = list_receivers(backend.store()).await {
-            self.receivers = receivers.into_iter().map(|receiver| convert_pause(receiver, now.wall, now.ms)).collect();
+        if let Err(error) = self.read_receivers(backend).await {
+            tracing::debug!(%error, "Could not read the receivers of alerts: {}", error.explain());
         }
         self.outbox.follow_receivers(&self.receivers, now.ms);
-        let nothing = AlertLog::default();
         for (webhook, _) in &self.receivers {
-            let told = self.outbox.find_told(&webhook.id, ALERTS, &nothing).unwrap_or_default();
-            self.outbox.inform(&webhook.id, describe_change(&told.split_whitespace().collect(), &silent), &nothing);
-            self.outbox.inform(&webhook.id, Alert::of_upkeep(SOURCE, &problems), &nothing);
+            let Some(log) = self.logs.get(&webhook.id) else { continue };
+            self.report_silence(backend, &webhook.id, log, &silent);
+            self.outbox.report_problems(&webhook.id, UPKEEP, SOURCE, &own, log);
+            for (kitchen, problems) in &kitchens {
+                for topic in [ALERTS, UPKEEP].map(|topic| format!("{topic} {kitchen}")) {
+                    self.outbox.report_problems(&webhook.id, &topic, kitchen.as_str(), problems, log);
+                }
+            }
         }
     }
 
-    fn list_failing_receivers(&self) -> Vec<(String, String)> {
-        let ids = self.receivers.iter().map(|(webhook, _)| &webhook.id);
-        let failing = ids.filter(|id| self.logs.get(*id).is_some_and(AlertLog::is_failing));
-        failing.map(|id| (format!("receiver:{id}"), format!("Head office's alerts don't reach {id}."))).collect()
+    async fn read_receivers(&mut self, backend: &Backend) -> Result<(), Error> {
+        let (receivers, now) = (list_receivers(backend.store()).await?, backend.core.now());
+        for (webhook, endpoint) in &receivers {
+            let old = self.receivers.iter().find(|(old, _)| old.id == webhook.id);
+            match (old, self.logs.get_mut(&webhook.id)) {
+                (Some((old, own)), Some(log)) if (&old.url, &own.headers) != (&webhook.url, &endpoint.headers) => {
+                    log.doubt()
+                }
+                (Some(_), Some(_)) => {}
+                _ => _ = self.logs.insert(webhook.id.clone(), backend.store().read_alert_log(&webhook.id).await?),
+            }
+        }
+        self.logs.retain(|id, _| receivers.iter().any(|(webhook, _)| webhook.id == *id));
+        self.receivers = receivers.into_iter().map(|receiver| convert_pause(receiver, now.wall, now.ms)).collect();
+        self.is_loaded = true;
+        Ok(())
+    }
+
+    /// A kitchen that was missing before this instance started stays missing until it has made contact.
+    fn report_silence(&self, backend: &Backend, webhook: &str, log: &AlertLog, silent: &BTreeSet<Id>) {
+        let told = self.outbox.find_told(webhook, ALERTS, log).unwrap_or_default();
+        let is_unheard = |kitchen: &Id| {
+            backend.kitchens.directory().row(kitchen).is_some_and(|row| row.contact_wall < self.began_wall)
+        };
+        let unheard = told.split_whitespace().filter_map(|name| name.parse().ok()).filter(is_unheard);
+        let missing = silent.iter().cloned().chain(unheard).collect();
+        self.outbox.inform(webhook, describe_change(&told.split_whitespace().collect(), &missing), log);
+    }
+
+    fn list_failing_receivers(&self) -> Vec<KitchenProblem> {
+        let describe = |id: &String| {
+            let summary = Message::new("upkeep.receiver_fails").with("webhook", id);
+            Severity::Upkeep.describe_problem("upkeep.receiver_fails", id, summary)
+        };
+        self.logs.iter().filter(|(_, log)| log.is_failing()).map(|(id, _)| describe(id)).collect()
     }
 
     fn observe_kitchens(&mut self, present: &BTreeSet<Id>, now_ms: u64) -> BTreeSet<Id> {
@@ -113,22 +156,29 @@ fn list_silent(backend: &Backend) -> BTreeSet<Id> {
     silent.filter(|kitchen| directory.row(kitchen).is_some_and(|row| row.report.is_some())).collect()
 }
 
-fn list_problems(backups: &Status) -> Vec<(String, String)> {
-    let problems = [
-        (
-            "backup",
-            backups.failure.as_ref().map(|_| "The backend's backups fail: run brigade doctor there.".to_owned()),
-        ),
-        (
-            "copy",
-            backups
-                .copy_failure
-                .as_ref()
-                .map(|_| "The backend can't copy its backups: run brigade doctor there.".to_owned()),
-        ),
-        ("disk", backups.full_in_days.map(|days| format!("The backend's disk will be full within {} days.", days + 1))),
+/// Returns false for the topic of tests, about which no further message follows.
+fn is_reported(topic: &str) -> bool {
+    topic.starts_with(ALERTS) || topic.starts_with(UPKEEP)
+}
+
+/// Returns the lasting problems of each kitchen whose problems are known.
+fn list_kitchen_problems(backend: &Backend, omits_well: bool) -> Vec<(Id, ProblemList)> {
+    let describe = |row: &store::KitchenRow| {
+        let problems =
+            row.health.as_ref()?.problems.as_ref().filter(|problems| !(omits_well && problems.is_empty()))?;
+        Some((row.registration.id.clone(), ProblemList::of_report(problems)))
+    };
+    backend.kitchens.directory().rows().filter_map(describe).collect()
+}
+
+fn list_problems(backups: &Status) -> Vec<KitchenProblem> {
+    let summaries = [
+        backups.failure.as_ref().map(|_| Message::new("upkeep.office_backup")),
+        backups.copy_failure.as_ref().map(|_| Message::new("upkeep.office_copy")),
+        backups.full_in_days.map(|days| Message::new("upkeep.office_disk").with("days", days + 1)),
     ];
-    problems.into_iter().filter_map(|(code, text)| Some((code.to_owned(), text?))).collect()
+    let describe = |summary: Message| Severity::Upkeep.describe_problem(&summary.key.clone(), "", summary);
+    summaries.into_iter().flatten().map(describe).collect()
 }
 
 /// Returns the message about the kitchens that have gone silent, or else about those that are back. Its state lists the kitchens that are

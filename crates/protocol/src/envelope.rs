@@ -15,11 +15,12 @@ use brigade_types::figures::DayFigures;
 
 use super::Id;
 use super::exchange::{ExchangeAnswer, ExchangeRequest, Held};
+use super::health::KitchenHealth;
 
 /// Maximum size of one order's decisions as JSON. They share a kitchen's log entry with the largest order.
 const DECISIONS_BYTES_MAX: usize = 4_096;
 
-/// A kitchen's request, with the allergies of its orders, its time and its past days.
+/// A kitchen's request, with the allergies of its orders, its time, its past days and its health.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 #[non_exhaustive]
 pub struct RequestEnvelope {
@@ -35,6 +36,9 @@ pub struct RequestEnvelope {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<BTreeMap<String, DayFigures>>)]
     pub days: Option<PastDays>,
+    /// The kitchen's lasting problems and its nodes. Sent with each `report` or `update`, since release 0.6.0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub health: Option<KitchenHealth>,
 }
 
 /// Figures by business day, in days since 1970.
@@ -153,7 +157,11 @@ macro_rules! wrap {
     };
 }
 
-wrap!(RequestEnvelope, ExchangeRequest, RequestExtras { allergies: Option<Vec<OrderAllergy>>, wall: u64, days: PastDays });
+wrap!(
+    RequestEnvelope,
+    ExchangeRequest,
+    RequestExtras { allergies: Option<Vec<OrderAllergy>>, wall: u64, days: PastDays, health: KitchenHealth }
+);
 wrap!(AnswerEnvelope, ExchangeAnswer, AnswerExtras { allergies: Vec<OrderAllergy> });
 
 /// Reads an envelope in one pass. serde's `flatten` would copy each message first, and its errors would name no field.

@@ -12,6 +12,7 @@ pub mod envelope;
 mod error;
 pub mod exchange;
 mod facts;
+pub mod health;
 mod homing;
 mod id;
 mod lease;

@@ -75,7 +75,7 @@ async fn check_node(path: &Path, user: Option<String>) -> Vec<Finding> {
         findings.extend(backups::check_node_backups(&config, upkeep.as_ref()));
         findings.extend(upkeep.iter().flat_map(|upkeep| settings::compare_settings(&config, &upkeep.nodes)));
         findings.extend(alerts::check_alerts(&config).await);
-        findings.extend(headline::check_headline(&config).await);
+        findings.extend(headline::check_kitchen(&config).await);
         findings.extend(network::check_network(&config, upkeep.as_ref()).await);
     }
     findings

@@ -4,6 +4,7 @@
 //! this crate, or in `brigade_protocol`.
 
 pub mod audit;
+pub mod health;
 pub mod import;
 pub mod kitchen;
 pub mod menu;

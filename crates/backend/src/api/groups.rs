@@ -18,7 +18,7 @@ const ON_ONE_KITCHEN: [&str; 6] = [
 ];
 
 /// Operations whose handlers keep to the group, or that reveal nothing about any kitchen.
-const FILTERED: [&str; 20] = [
+const FILTERED: [&str; 21] = [
     "acknowledge_escalation",
     "cancel_order",
     "change_order",
@@ -29,6 +29,7 @@ const FILTERED: [&str; 20] = [
     "follow_order",
     "issue_guest_link",
     "list_escalations",
+    "list_kitchen_problems",
     "list_kitchens",
     "list_logs",
     "list_orders",

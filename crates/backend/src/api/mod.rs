@@ -15,6 +15,7 @@ mod groups;
 mod guard;
 mod guest;
 mod health;
+mod health_reports;
 mod import_groups;
 mod imports;
 mod items;
@@ -114,6 +115,7 @@ fn described() -> OpenApiRouter<Backend> {
         .routes(routes!(menu::show))
         .merge(menu_document::routes())
         .routes(routes!(overview::show))
+        .routes(routes!(health_reports::list))
         .routes(routes!(kitchens::list))
         .routes(routes!(kitchens::put, kitchens::change, kitchens::show, kitchens::retire))
         .routes(routes!(kitchens::renew_token))

@@ -16,6 +16,7 @@ const OFFICE: &[File] = brigade_web::assets![
     "page/office/api.js",
     "page/office/area.js",
     "page/office/compare.js",
+    "page/office/health.js",
     "page/office/import-groups.js",
     "page/office/imports.js",
     "page/office/import-ticket.js",

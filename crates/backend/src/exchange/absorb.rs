@@ -220,6 +220,10 @@ impl Intake {
         let weight = reports::weigh(row, &self.request, !stores_all);
         reports::apply(row, &self.request, weight);
         self.weight = self.weight.max(weight);
+        if reports::has_other_health(row, &self.request) {
+            row.health.clone_from(&self.request.health);
+            self.weight = self.weight.max(Weight::State);
+        }
         let stored = match self.weight {
             Weight::Nothing => Weight::Nothing,
             _ if stores_all => Weight::Catalogue,

@@ -3,9 +3,10 @@
 //! Most reports only move forecasts and quotes. They stay in memory, and reach other instances in a bulletin. The database needs the stock
 //! and the bookings, because the transaction that accepts an order reads them there.
 
+use brigade_protocol::envelope::RequestEnvelope;
 use brigade_protocol::exchange::{ExchangeRequest, Report};
 
-use crate::store::{KitchenRow, ReportRow};
+use crate::store::{KitchenRow, ReportRow, StoredReport};
 
 /// How much of a report has changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -15,7 +16,7 @@ pub(super) enum Weight {
     Passing,
     /// The stock or the capacity for orders for later.
     Promise,
-    /// The kitchen's state, or the recipes that it can make.
+    /// The kitchen's state, its health, or the recipes that it can make.
     State,
     Catalogue,
 }
@@ -33,6 +34,11 @@ pub(super) fn weigh(row: &KitchenRow, request: &ExchangeRequest, needs_catalogue
         }
         (_, None, _) => Weight::Nothing,
     }
+}
+
+/// Returns true if the request's report comes with another health than the cached one. That is none if the kitchen was downgraded.
+pub(super) fn has_other_health(row: &KitchenRow, request: &RequestEnvelope) -> bool {
+    (request.report.is_some() || request.update.is_some()) && row.health != request.health
 }
 
 fn compare(old: &Report, new: &Report, has_same_left: bool) -> Weight {
@@ -76,7 +82,8 @@ pub(super) fn encode(row: &KitchenRow, weight: Weight) -> ReportRow {
         (Weight::Nothing | Weight::Passing, _) | (_, None) => ReportRow::Unchanged,
         (Weight::Promise, Some(report)) => ReportRow::Update(to_json(&report.to_update(&row.catalogue))),
         (Weight::State | Weight::Catalogue, Some(report)) => {
-            ReportRow::Whole { report: to_json(report), menu: to_json(&row.menu), catalogue: row.catalogue.clone() }
+            let report = to_json(&StoredReport { report, health: row.health.as_ref() });
+            ReportRow::Whole { report, menu: to_json(&row.menu), catalogue: row.catalogue.clone() }
         }
     }
 }

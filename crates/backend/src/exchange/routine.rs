@@ -3,7 +3,6 @@
 //! Such a request is answered from memory, unless it has log lines or the lease is due. Then it is stored without reading anything first.
 
 use brigade_protocol::envelope::{OrderAllergy, RequestEnvelope};
-use brigade_protocol::exchange::ExchangeRequest;
 use brigade_protocol::{Id, Millis};
 
 use super::absorb::{Absorbed, STORE_PASSING_MS, prioritize};
@@ -53,7 +52,7 @@ impl Exchange {
     }
 
     /// Copies the request's forecasts and quotes to the directory. Returns false, and copies nothing, if it changes more than these.
-    fn take_hints(&self, kitchen: &Id, request: &ExchangeRequest) -> bool {
+    fn take_hints(&self, kitchen: &Id, request: &RequestEnvelope) -> bool {
         let (mut directory, wall) = (self.kitchens.directory(), self.core.now().wall);
         let Some(row) = directory.row_mut(kitchen) else { return false };
         let Some(weight) = weigh_hints(row, request, wall) else { return false };
@@ -65,7 +64,7 @@ impl Exchange {
     async fn renew(
         &self,
         kitchen: &Id,
-        request: &ExchangeRequest,
+        request: &RequestEnvelope,
         grant: Grant,
         signal: &Subscription,
     ) -> Result<Option<Absorbed>, ExchangeError> {
@@ -87,7 +86,7 @@ impl Exchange {
         Ok(Some(Absorbed { lease_ms, acknowledged: request.first - 1, logs_acknowledged, ..Absorbed::default() }))
     }
 
-    fn prepare_renewal(&self, kitchen: &Id, request: &ExchangeRequest, beat: u64) -> Option<Renewal> {
+    fn prepare_renewal(&self, kitchen: &Id, request: &RequestEnvelope, beat: u64) -> Option<Renewal> {
         let (directory, now) = (self.kitchens.directory(), self.core.now());
         let row = directory.row(kitchen)?;
         let is_stored = weigh_hints(row, request, now.wall)? == Weight::Passing
@@ -103,11 +102,11 @@ impl Exchange {
 }
 
 /// Returns the weight of the request's report. Returns None if the request changes more than hints, or is the first of a day.
-fn weigh_hints(row: &KitchenRow, request: &ExchangeRequest, wall: u64) -> Option<Weight> {
+fn weigh_hints(row: &KitchenRow, request: &RequestEnvelope, wall: u64) -> Option<Weight> {
     let refused = request.configuration_refused.as_deref().unwrap_or_default();
     let is_tallied = row.report.is_none() || row.tallied_day >= Tally::find_day(row.report.as_ref(), wall);
     let has_same_configuration =
         (row.configuration, row.configuration_refused.as_str()) == (request.configuration, refused);
-    Some(reports::weigh(row, request, true))
-        .filter(|weight| *weight <= Weight::Passing && is_tallied && has_same_configuration)
+    let is_same = has_same_configuration && !reports::has_other_health(row, request);
+    Some(reports::weigh(row, request, true)).filter(|weight| *weight <= Weight::Passing && is_tallied && is_same)
 }

@@ -12,8 +12,9 @@ use brigade_api::backend::overview::{
 use brigade_api::fields::Extensible::Known;
 use brigade_api::kitchen::headline::Level;
 use brigade_protocol::Id;
-use brigade_protocol::overview::Overview;
+use brigade_protocol::overview::{Overview, Sentence};
 use brigade_web::rfc3339;
+use brigade_web::webhook::Severity;
 
 use super::Kitchens;
 use super::directory::Listing;
@@ -117,6 +118,7 @@ impl<'a> Ranked<'a> {
             (kitchen.find_status(wall), escalations.get(kitchen.id()).copied().unwrap_or(0));
         let level = match judge_level(&kitchen, status) {
             Level::Ok if open_escalations > 0 || !kitchen.row.configuration_refused.is_empty() => Level::Warning,
+            Level::Ok if list_upkeep(&kitchen).next().is_some() => Level::Warning,
             level => level,
         };
         let (figures, results) =
@@ -145,12 +147,18 @@ impl<'a> Ranked<'a> {
 
     fn summarize(&self, configuration_wanted: u64) -> KitchenSummary {
         let (row, report, overview) = (self.kitchen.row, self.kitchen.report, find_overview(&self.kitchen));
+        let mut messages = overview.map(|overview| overview.messages.clone()).unwrap_or_default();
+        let upkeep: Vec<_> = list_upkeep(&self.kitchen).cloned().collect();
+        if !upkeep.is_empty() && overview.is_some_and(|overview| overview.level == "ok") {
+            messages = upkeep;
+        }
+        messages.truncate(SENTENCES_MAX);
         KitchenSummary {
             id: self.kitchen.id().to_string(),
             name: self.kitchen.name().to_owned(),
             status: Known(self.status),
             level: Known(self.level),
-            messages: overview.iter().flat_map(|overview| &overview.messages).take(SENTENCES_MAX).cloned().collect(),
+            messages,
             next_order_at: overview.and_then(|overview| overview.next_order_at.clone()),
             last_contact_at: (row.contact_wall > 0).then(|| rfc3339(row.contact_wall)),
             open_orders: report.open_orders,
@@ -170,6 +178,12 @@ impl<'a> Ranked<'a> {
 /// Returns what the kitchen's staff see. The last report of an unreachable kitchen says nothing about the present.
 fn find_overview<'a>(kitchen: &Listing<'a>) -> Option<&'a Overview> {
     kitchen.report.overview.as_ref().filter(|_| kitchen.state != KitchenState::Unreachable)
+}
+
+/// Returns the problems with backups, disks and alerts, which the kitchen's headline leaves out.
+fn list_upkeep<'a>(kitchen: &Listing<'a>) -> impl Iterator<Item = &'a Sentence> + use<'a> {
+    let problems = kitchen.row.health.iter().flat_map(|health| &health.problems).flatten();
+    problems.filter(|problem| Severity::parse(&problem.level) == Severity::Upkeep).map(|problem| &problem.summary)
 }
 
 /// Returns the level of the kitchen's own headline, or an estimate if the kitchen sends none.

@@ -2,11 +2,27 @@
 
 use sqlx::AnyConnection;
 
-use brigade_types::webhook::{Delivery, DeliveryState, Notice};
+use brigade_types::webhook::{AlertLog, Delivery, DeliveryState, Notice};
 use brigade_web::webhook::alerts::{ALERTS, Attempt};
 
 use super::webhooks::{lock_webhook, save_endpoint};
-use super::{Error, add_own_escalation, int, to_json};
+use super::{Error, Store, add_own_escalation, int, json, text, to_json};
+
+impl Store {
+    /// Returns what a receiver knows, from the last attempt of each topic.
+    pub(crate) async fn read_alert_log(&self, webhook: &str) -> Result<AlertLog, Error> {
+        let sql = "SELECT notice, result FROM deliveries WHERE seq IN \
+                   (SELECT MAX(seq) FROM deliveries WHERE webhook = $1 AND shop = $2 GROUP BY order_id) ORDER BY seq";
+        let mut log = AlertLog::default();
+        for row in sqlx::query(sql).bind(webhook).bind(ALERTS).fetch_all(&self.read).await? {
+            let notice: Notice = json(&text(&row, "notice")?, "an alert")?;
+            if let Some(result) = json(&text(&row, "result")?, "an alert's result")? {
+                log.record(&notice, &result);
+            }
+        }
+        Ok(log)
+    }
+}
 
 /// `escalates` is true if head office must be told that the receiver keeps failing.
 pub(crate) async fn record_alert(
@@ -26,8 +42,8 @@ pub(crate) async fn record_alert(
     }
     save_endpoint(connection, &webhook.id, &endpoint).await?;
     let state = if result.is_delivered { DeliveryState::Delivered } else { DeliveryState::Failed };
-    // The state can list thousands of kitchens.
-    let notice = Notice { reference: String::new(), ..notice };
+    // The state can list thousands of kitchens, and a failure is repeated every minute.
+    let notice = if result.is_delivered { notice } else { Notice { reference: String::new(), ..notice } };
     let sql = "INSERT INTO deliveries (webhook, shop, order_id, notice, state, attempts, queued_wall, due_wall, result) \
                VALUES ($1, $2, $3, $4, $5, 1, $6, $6, $7)";
     let query = sqlx::query(sql).bind(&webhook.id).bind(ALERTS).bind(&notice.order).bind(to_json(&notice));

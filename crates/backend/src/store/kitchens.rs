@@ -6,6 +6,7 @@ use sqlx::any::AnyRow;
 use crate::orders::new_order::Place;
 use brigade_protocol::Id;
 use brigade_protocol::exchange::Report;
+use brigade_protocol::health::KitchenHealth;
 
 use super::{Error, Store, flag, id, int, json, number, text, to_json};
 
@@ -71,6 +72,17 @@ pub struct KitchenRow {
     pub(crate) tallied_day: u64,
     /// ID of the report's catalogue. Empty if the kitchen must send full reports.
     pub(crate) catalogue: String,
+    /// The lasting problems and the nodes, if the kitchen reports them.
+    pub(crate) health: Option<KitchenHealth>,
+}
+
+/// The column `report`. A release that does not know `health` ignores it.
+#[derive(serde::Serialize)]
+pub(crate) struct StoredReport<'a> {
+    #[serde(flatten)]
+    pub report: &'a Report,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub health: Option<&'a KitchenHealth>,
 }
 
 /// The part of a kitchen's row that the `keeper` task reads every second.
@@ -113,6 +125,15 @@ fn report_of(row: &AnyRow) -> Result<Option<Report>, Error> {
     Ok(Some(report))
 }
 
+fn health_of(row: &AnyRow) -> Result<Option<KitchenHealth>, Error> {
+    #[derive(serde::Deserialize)]
+    struct Stored {
+        health: Option<KitchenHealth>,
+    }
+    let report = text(row, "report")?;
+    if report.is_empty() { Ok(None) } else { Ok(json::<Stored>(&report, "a kitchen's health")?.health) }
+}
+
 fn kitchen_of(row: &AnyRow) -> Result<KitchenRow, Error> {
     let e6 = |column| sqlx::Row::try_get::<i64, _>(row, column);
     let registration = Registration {
@@ -133,6 +154,7 @@ fn kitchen_of(row: &AnyRow) -> Result<KitchenRow, Error> {
         logs_cursor: number(row, "logs_cursor")?,
         report: report_of(row)?,
         catalogue: text(row, "catalogue")?,
+        health: health_of(row)?,
         menu: json(&text(row, "menu")?, "a kitchen's menu")?,
         contact_wall: number(row, "contact_wall")?,
         configuration: number(row, "configuration")?,

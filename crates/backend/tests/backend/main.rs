@@ -9,6 +9,7 @@ mod contract;
 mod edits;
 mod exchanging;
 mod head_office;
+mod health;
 mod hosted;
 mod import_answers;
 mod import_choices;

@@ -1,7 +1,8 @@
 //! Summarizes the kitchen's state as one sentence and a severity level. The web pages, tablets, `brigade ctl`, `/readyz` and the metrics
 //! all show this headline.
 //!
-//! The most severe condition takes precedence. The headline is available without a quorum, because it must be able to report the loss of
+//! `findings` lists what is wrong, and the most severe finding takes precedence.
+//! The headline is available without a quorum, because it must be able to report the loss of
 //! quorum.
 //!
 //! Only this module decides when staff must empty the ovens by hand. Clients recognize that decision by the messages
@@ -10,6 +11,7 @@
 mod allergies;
 pub(crate) mod contact;
 mod control;
+mod findings;
 mod nodes;
 mod observer;
 mod ovens;
@@ -26,12 +28,15 @@ use utoipa::ToSchema;
 use brigade_api::kitchen::status::BackendProblem;
 use brigade_kitchen::status::KitchenState;
 use brigade_kitchen::{Action, Device, Hold, HoldTarget, Kitchen, Millis, Order, OrderStatus, Standing, Urgency};
+use brigade_protocol::health::KitchenProblem;
 use brigade_web::Message;
+use brigade_web::webhook::Severity;
 
 use crate::forecasts::Forecasts;
 use crate::site::SiteConfig;
 
 use contact::Elsewhere;
+use findings::Finding;
 use ovens::Unattended;
 use question::{describe_question_at, join, name_order};
 
@@ -78,7 +83,9 @@ struct Facts {
     holds: Option<Vec<Hold>>,
     /// The most urgent open incident.
     question: Option<Message>,
-    /// True if a person must reach into the line to answer it.
+    /// All open incidents. Only the list of problems needs them.
+    questions: Vec<Message>,
+    /// True if a person must reach into the line to answer the most urgent one.
     is_question_manual: bool,
     /// Says how long it has waited, once staff must be reminded.
     reminder: Option<Message>,
@@ -118,13 +125,8 @@ impl Headline {
         site: &SiteConfig,
     ) -> Self {
         let next_at = find_next_order(forecasts, kitchen, now);
-        let mut facts = Facts { elsewhere, ..Facts::of(kitchen, now, replica) };
-        facts.delayed_order = find_delayed_order(forecasts, kitchen, now);
+        let mut facts = gather_facts(kitchen, now, (replica, elsewhere), forecasts, site);
         facts.next_order = next_at.map(|wall| site.format_time(wall));
-        let wall = kitchen.wall().saturating_add(now.saturating_sub(kitchen.now()));
-        if is_closed(kitchen, wall) && facts.ovens_in_use.is_empty() {
-            facts.close(describe_closure(kitchen, wall, site));
-        }
         let mut headline = facts.into_headline();
         headline.next_order_at = next_at.filter(|_| headline.level == Level::Ok).map(brigade_web::rfc3339);
         headline
@@ -137,6 +139,33 @@ impl Headline {
         }
         json!({ "level": self.level, "messages": self.messages, "next_order_at": self.next_order_at })
     }
+}
+
+/// Returns the problems behind the headline, and the causes that this replica can't judge at present.
+pub(crate) fn list_problems(
+    kitchen: &Kitchen,
+    now: Millis,
+    known: (ReplicaFacts, Elsewhere),
+    forecasts: &Forecasts,
+    site: &SiteConfig,
+) -> (Vec<KitchenProblem>, &'static [&'static str]) {
+    gather_facts(kitchen, now, known, forecasts, site).into_problems(kitchen)
+}
+
+fn gather_facts(
+    kitchen: &Kitchen,
+    now: Millis,
+    (replica, elsewhere): (ReplicaFacts, Elsewhere),
+    forecasts: &Forecasts,
+    site: &SiteConfig,
+) -> Facts {
+    let mut facts = Facts { elsewhere, ..Facts::of(kitchen, now, replica) };
+    facts.delayed_order = find_delayed_order(forecasts, kitchen, now);
+    let wall = kitchen.wall().saturating_add(now.saturating_sub(kitchen.now()));
+    if is_closed(kitchen, wall) && facts.ovens_in_use.is_empty() {
+        facts.close(describe_closure(kitchen, wall, site));
+    }
+    facts
 }
 
 /// Returns the headline that a replica shows when it has no quorum. This headline contains no kitchen data.
@@ -268,8 +297,10 @@ impl Facts {
     fn into_headline(self) -> Headline {
         let explain = |message| [message].into_iter().chain(self.replica.describe_stalls()).collect();
         let interruption = self.find_interruption().map(|message| (Level::Warning, explain(message)));
-        let alarm = || self.find_alarm().map(|messages| (Level::Alarm, messages));
-        let warning = || self.find_warning().map(|messages| (Level::Warning, messages));
+        let findings = self.list_findings();
+        let is_alarm = findings.iter().any(|finding| finding.severity == Severity::Alarm);
+        let alarm = || is_alarm.then(|| (Level::Alarm, self.describe_alarm()));
+        let warning = || self.describe_warnings(findings).map(|messages| (Level::Warning, messages));
         let found = interruption.or_else(alarm).or_else(warning);
         let (level, messages) = found.unwrap_or_else(|| (Level::Ok, vec![self.describe_ok()]));
         let text = messages.iter().map(Message::to_english).collect::<Vec<_>>().join(" ");
@@ -305,9 +336,10 @@ impl Facts {
         [Message::new("headline.stop_robots"), ovens]
     }
 
-    fn find_alarm(&self) -> Option<Vec<Message>> {
+    /// Puts the sentences of all alarms in the order in which staff must act.
+    fn describe_alarm(&self) -> Vec<Message> {
         if self.is_uncontrolled() {
-            return Some(self.describe_lost_control());
+            return self.describe_lost_control();
         }
         let question = || self.question.iter().chain(&self.reminder).cloned();
         let time_left = self.unattended.iter().filter_map(Unattended::describe_time_left);
@@ -318,21 +350,20 @@ impl Facts {
         let danger = rescue.into_iter().chain(time_left);
         if let Some(holds) = &self.holds {
             if needs_rescue {
-                return Some(danger.chain([describe_holds(holds)]).collect());
+                return danger.chain([describe_holds(holds)]).collect();
             }
             let ovens = Some(&self.ovens_in_use).filter(|ovens| !ovens.is_empty());
             let risk = ovens.map(|ovens| Message::new("headline.ovens_bake").with("ovens", join(ovens)));
             let question = question().filter(|_| holds.is_empty() || self.is_question_manual);
-            return Some([describe_holds(holds)].into_iter().chain(question).chain(risk).chain(danger).collect());
+            return [describe_holds(holds)].into_iter().chain(question).chain(risk).chain(danger).collect();
         }
         let food = self.unattended.iter().flat_map(Unattended::describe);
         if needs_rescue {
-            return Some(danger.chain(food).collect());
+            return danger.chain(food).collect();
         }
         let stall = self.describe_stall().filter(|_| !self.is_new);
         let stuck = self.replica.is_cooking_stuck.then(|| Message::new("headline.no_progress"));
-        let causes: Vec<Message> = food.chain(danger).chain(stall.or(stuck)).collect();
-        (!causes.is_empty() || self.is_question_overdue).then(|| causes.into_iter().chain(question()).collect())
+        food.chain(danger).chain(stall.or(stuck)).chain(question()).collect()
     }
 
     /// Says that the kitchen has no controller only if that is certain. Staff who obey would otherwise stop a working kitchen.
@@ -372,48 +403,14 @@ impl Facts {
         })
     }
 
-    fn find_warning(&self) -> Option<Vec<Message>> {
+    /// Words the first two warnings, and all that are invisible.
+    fn describe_warnings(&self, findings: Vec<Finding>) -> Option<Vec<Message>> {
         if self.replica.control == Control::Unknown {
             return Some([Message::new("headline.unconfirmed")].into_iter().chain(self.question.clone()).collect());
         }
-        let count = |key, count: usize| (count > 0).then(|| Message::new(key).with("count", count));
-        let when = |holds: bool, key| holds.then(|| Message::new(key));
-        let slower =
-            count("headline.slower", self.devices_out.len()).map(|m| m.with("devices", join(&self.devices_out)));
-        let late = count("headline.late", self.late_orders.len()).map(|m| m.with("order", &self.late_orders[0]));
-        let delayed =
-            self.delayed_order.as_ref().map(|order| Message::new("headline.will_be_late").with("order", order));
-        let warnings = [
-            when(self.replica.is_disk_low, "headline.disk"),
-            self.question.clone(),
-            when(self.is_new, "headline.setting_up"),
-            when(self.replica.is_leader_slow, "headline.slow_control"),
-            slower,
-            when(self.is_menu_empty && !self.is_new, "headline.no_menu"),
-            when(self.is_draining, "headline.draining"),
-            late.or(delayed),
-        ];
-        let outdated = &self.replica.outdated_members;
-        // These problems have no visible effect on cooking. They are always shown, because they would otherwise go unnoticed.
-        let down =
-            when(self.replica.is_any_node_down(), "headline.replica").into_iter().chain(self.replica.describe_nodes());
-        let invisible = [
-            self.replica.cloned_nodes.first().map(|node| Message::new("headline.cloned").with("node", node)),
-            self.describe_missing_spare(),
-            count("headline.old_rules", outdated.len()).map(|m| m.with("nodes", join(outdated))),
-        ];
-        let remind = |warning: Message| {
-            let reminder = self.reminder.clone().filter(|_| Some(&warning) == self.question.as_ref());
-            [warning].into_iter().chain(reminder)
-        };
-        let messages = warnings.into_iter().flatten().take(2).flat_map(remind);
-        let backend = self.backend_problem.map(describe_backend_problem);
-        let messages = messages.chain(backend).chain(down).chain(invisible.into_iter().flatten());
+        let (invisible, visible): (Vec<_>, Vec<_>) = findings.into_iter().partition(|finding| finding.is_invisible);
+        let messages = visible.into_iter().take(2).chain(invisible).flat_map(|finding| finding.messages);
         Some(messages.collect::<Vec<_>>()).filter(|messages| !messages.is_empty())
-    }
-
-    fn describe_missing_spare(&self) -> Option<Message> {
-        self.lacks_spare.then(|| Message::new("headline.no_spare"))
     }
 
     fn describe_ok(&self) -> Message {

@@ -1,5 +1,7 @@
 //! Names the nodes that don't do their work, and the stage at which it stands still.
 
+use std::collections::BTreeSet;
+
 use brigade_kitchen::NodeId;
 use brigade_replica::{RaftNode, Stall};
 use brigade_web::Message;
@@ -21,6 +23,12 @@ pub(super) fn is_halted(node: &RaftNode, stalls: &[Stall], missing: &[NodeId], i
 impl ReplicaFacts {
     pub(super) fn is_any_node_down(&self) -> bool {
         self.is_member_missing || self.stalls.iter().any(|stall| !stall.is_over)
+    }
+
+    /// Returns the nodes that don't answer, or whose work stands still.
+    pub(crate) fn list_down_nodes(&self) -> BTreeSet<NodeId> {
+        let stalled = self.stalls.iter().filter(|stall| !stall.is_over).map(|stall| stall.node);
+        stalled.chain(self.missing_members.iter().copied()).collect()
     }
 
     /// Returns one sentence for each node whose work stands still, or did a moment ago.

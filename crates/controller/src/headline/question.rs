@@ -52,7 +52,8 @@ fn find_robot(question: &Question) -> Option<&DeviceId> {
     }
 }
 
-fn describe_subject(question: &Question, kitchen: &Kitchen) -> Message {
+/// Returns the question in the wording that needs no precaution to be known. It stays the same while the incident is open.
+pub(super) fn describe_subject(question: &Question, kitchen: &Kitchen) -> Message {
     let about = |key, pizza: &PizzaId| Message::new(key).with("pizza", name_pizza(*pizza, question, kitchen));
     let name = |place| name_place(place, kitchen);
     let name_open = |id: &OrderId| kitchen.order(id).map_or_else(|| id.to_string(), name_order);

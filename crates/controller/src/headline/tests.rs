@@ -217,3 +217,50 @@ fn node_without_evidence_does_not_say_that_all_is_well() {
     let text = "This control computer can't tell whether the robots are working. Use another one.";
     assert_headline(&facts, Level::Warning, text);
 }
+
+#[test]
+fn each_problem_is_listed_beside_all_others_with_its_cure_and_its_end() {
+    let replica = ReplicaFacts {
+        is_disk_low: true,
+        is_leader_slow: true,
+        is_member_missing: true,
+        missing_members: vec![2, 3],
+        cloned_nodes: vec![1],
+        outdated_members: vec![3],
+        ..ReplicaFacts::default()
+    };
+    let question = Message::new("question.refill").with("ingredient", "cola");
+    let mut facts = Facts {
+        replica,
+        unattended: leave_unattended(Clearance::Given),
+        stalled: vec![Action::Finish],
+        question: Some(question.clone()),
+        questions: vec![question],
+        is_question_overdue: true,
+        devices_out: vec!["robot2".to_owned()],
+        lacks_spare: true,
+        is_menu_empty: true,
+        is_draining: true,
+        backend_problem: Some(BackendProblem::Silent),
+        late_orders: vec!["7".to_owned()],
+        ..dinner()
+    };
+    let list_names = |facts: &Facts| {
+        let (problems, _) = facts.list_problems();
+        for problem in &problems {
+            let end = Message::new(&format!("ended.{}", problem.cause.split('.').next().unwrap()));
+            let is_worded = problem.summary.text != problem.summary.key && end.to_english() != end.key;
+            assert!(is_worded && !problem.cure.text.is_empty(), "{problem:?}");
+        }
+        Vec::from_iter(problems.iter().map(|problem| format!("{}{}", problem.cause, problem.subject))).join(" ")
+    };
+    let rest = "menu draining late backend node2 node3 cloned1 no_spare old_rules";
+    let asked = "unanswered disk question.refillcola";
+    assert_eq!(list_names(&facts), format!("ovens cannot_cook {asked} slow_nodes devicerobot2 {rest}"));
+    (facts.holds, facts.replica.is_cooking_stuck) = (Some(Vec::new()), true);
+    assert_eq!(list_names(&facts), format!("ovens hold no_progress {asked} slow_nodes devicerobot2 {rest}"));
+    (facts.has_controller, facts.replica.is_control_lost, facts.is_new) = (false, true, true);
+    assert!(list_names(&facts).starts_with(&format!("control hold {asked} setup slow_nodes draining")));
+    facts.replica.is_cut_off = true;
+    assert_eq!(list_names(&facts), "control disk node2 node3");
+}

@@ -47,6 +47,8 @@ pub struct Status {
     pub storage_low: Vec<NodeId>,
     /// When the newest backup that any node has copied to another place was written, in milliseconds since 1970.
     pub copied_wall: Option<u64>,
+    /// The lasting problems and the nodes, for the report to the backend. A change notifies no receiver.
+    pub health: Option<brigade_protocol::health::KitchenHealth>,
     /// Nodes that run on two machines at once.
     pub cloned_nodes: Vec<NodeId>,
     /// The public keys that each paired device has last reported to this node, joined by commas.

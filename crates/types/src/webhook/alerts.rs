@@ -55,6 +55,11 @@ impl AlertLog {
         self.told.get(topic).map_or(Some(""), Option::as_deref)
     }
 
+    /// Returns the topics about which the receiver may know of a problem.
+    pub fn list_open_topics(&self) -> impl Iterator<Item = &str> {
+        self.told.keys().map(String::as_str)
+    }
+
     pub fn is_failing(&self) -> bool {
         self.failures >= FAILURES_REPORTED
     }

@@ -27,37 +27,28 @@ impl Damper {
         if is_present {
             (self.present_ms, self.seen_at) = (self.present_ms + step_ms, now_ms);
             self.is_raised |= self.present_ms >= patience_ms;
-        } else if self.is_raised && calm_ms >= HOUR_MS.min(CALM_MS << self.returns.min(16)) {
-            (self.is_raised, self.present_ms, self.returns) = (false, 0, self.returns + 1);
-        } else if !self.is_raised && calm_ms >= CALM_MS {
+        } else if self.is_raised {
+            self.end_if_calm(now_ms);
+        } else if calm_ms >= CALM_MS {
             (self.present_ms, self.returns) = (0, if calm_ms > HOUR_MS { 0 } else { self.returns });
         }
         self.is_raised
     }
-}
 
-/// Follows the problems of upkeep, each with a damper of its own.
-#[derive(Default)]
-#[non_exhaustive]
-pub struct Problems {
-    /// The damper and the latest text of each problem, by its code.
-    known: std::collections::BTreeMap<String, (Damper, String)>,
-    began_at: Option<u64>,
-}
+    pub(super) fn is_raised(&self) -> bool {
+        self.is_raised
+    }
 
-impl Problems {
-    /// Returns the code and the text of each problem that lasts. Returns None at first, because one may not have lasted long enough yet.
-    pub fn observe(&mut self, present: &[(String, String)], now_ms: u64) -> Option<Vec<(String, String)>> {
-        for (code, text) in present {
-            self.known.entry(code.clone()).or_default().1.clone_from(text);
+    /// Ends a fault that is absent now, if it will have stayed away for long enough at `at_ms`.
+    pub(super) fn end_if_calm(&mut self, at_ms: u64) {
+        if self.is_raised && at_ms.saturating_sub(self.seen_at) >= HOUR_MS.min(CALM_MS << self.returns.min(16)) {
+            (self.is_raised, self.present_ms, self.returns) = (false, 0, self.returns + 1);
         }
-        let mut lasting = Vec::new();
-        for (code, (damper, text)) in &mut self.known {
-            if damper.observe(present.iter().any(|(other, _)| other == code), CALM_MS, now_ms) {
-                lasting.push((code.clone(), text.clone()));
-            }
-        }
-        (now_ms >= *self.began_at.get_or_insert(now_ms) + CALM_MS + STEP_MS_MAX).then_some(lasting)
+    }
+
+    /// Returns true if a new damper would do the same.
+    pub(super) fn is_forgotten(&self, now_ms: u64) -> bool {
+        !self.is_raised && self.returns == 0 && now_ms.saturating_sub(self.seen_at) >= CALM_MS
     }
 }
 

@@ -10,13 +10,16 @@ mod damper;
 mod dispatch;
 mod headers;
 mod message;
+mod news;
 mod outbox;
+mod problems;
 mod sender;
 mod targets;
 
 pub use brigade_types::webhook::Secret;
-pub use damper::{Damper, Problems};
+pub use damper::Damper;
 pub use dispatch::{IN_FLIGHT_MAX, Job, Queue, dispatch, send_due};
 pub use message::sign_message;
+pub use problems::{ProblemList, Problems, Severity};
 pub use sender::Sender;
 pub use targets::{Network, Options, TargetError};

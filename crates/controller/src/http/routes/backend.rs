@@ -97,6 +97,7 @@ pub async fn ask(
         request.days = request::list_past_days(kitchen);
         request
     });
+    asked.health.clone_from(&api.0.status.borrow().health);
     asked.wall = Some(api.node().agreed_wall_ms());
     if let Some(recalled) = recalled {
         recalled.add_to(&mut asked);

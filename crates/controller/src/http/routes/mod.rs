@@ -24,6 +24,7 @@ mod food_safety;
 mod guest;
 mod headline;
 mod health;
+mod health_report;
 mod history;
 mod hours;
 mod incidents;
@@ -124,6 +125,7 @@ fn kitchen_routes() -> OpenApiRouter<Api> {
     OpenApiRouter::new()
         .routes(routes!(kitchen::show))
         .routes(routes!(headline::show))
+        .routes(routes!(health_report::show))
         .routes(routes!(kitchen::drain))
         .routes(routes!(kitchen::undrain))
         .routes(routes!(kitchen::hold))

@@ -71,6 +71,8 @@ pub(super) struct Inner {
     pub status: Arc<watch::Sender<leader::Status>>,
     /// Tracks how long the conditions in the headline have lasted.
     pub observer: parking_lot::Mutex<crate::headline::Observer>,
+    /// Tracks how long each problem has lasted.
+    pub problems: parking_lot::Mutex<brigade_web::webhook::Problems>,
     /// The conclusion from the other replicas' answers, while this one has no leader.
     pub elsewhere: parking_lot::Mutex<crate::headline::contact::Elsewhere>,
     /// The body of `/openapi.json`, which is built on the first request.
@@ -125,6 +127,7 @@ impl Api {
             upkeep,
             status,
             observer: parking_lot::Mutex::default(),
+            problems: parking_lot::Mutex::default(),
             elsewhere: parking_lot::Mutex::default(),
             description: OnceLock::new(),
             recorded_uses: access::RecordedUses::default(),

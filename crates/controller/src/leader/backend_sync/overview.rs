@@ -2,7 +2,7 @@
 
 use brigade_kitchen::{Device, Kitchen, Standing};
 use brigade_protocol::overview::{DEVICES_MAX, DeviceSummary, Overview, QUESTIONS_MAX, Sentence};
-use brigade_web::{Message, parse_rfc3339, rfc3339};
+use brigade_web::{parse_rfc3339, rfc3339};
 
 use crate::headline::question::describe_question;
 use crate::headline::{Headline, Level};
@@ -20,15 +20,11 @@ pub(crate) fn describe_kitchen(kitchen: &Kitchen, headline: Headline) -> Overvie
     let next_wall = headline.next_order_at.as_deref().and_then(parse_rfc3339).map(|wall| wall - wall % 60_000);
     Overview {
         level: level.to_owned(),
-        messages: headline.messages.into_iter().map(to_sentence).collect(),
+        messages: headline.messages.into_iter().map(Sentence::from).collect(),
         next_order_at: next_wall.map(rfc3339),
-        questions: open.map(|incident| to_sentence(describe_question(&incident.question, kitchen))).collect(),
+        questions: open.map(|incident| describe_question(&incident.question, kitchen).into()).collect(),
         devices: devices.into_iter().take(DEVICES_MAX).map(|device| summarize(device, kitchen)).collect(),
     }
-}
-
-fn to_sentence(message: Message) -> Sentence {
-    Sentence { text: message.to_english(), key: message.key, values: message.values }
 }
 
 fn summarize(device: &Device, kitchen: &Kitchen) -> DeviceSummary {

@@ -9,6 +9,7 @@ use tokio::time::Instant;
 
 use brigade_protocol::envelope::{PastDays, RequestEnvelope};
 use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest, OrderForecast, QuoteMs, Report};
+use brigade_protocol::health::KitchenHealth;
 use brigade_protocol::overview::Overview;
 
 use super::{overview, request};
@@ -34,6 +35,9 @@ pub(super) struct Reports {
     received: Option<(Report, Instant)>,
     /// The backend's ID for the catalogue in `received`.
     catalogue: Option<String>,
+    health: Option<KitchenHealth>,
+    /// True until the backend has received `health`.
+    is_health_new: bool,
 }
 
 impl Reports {
@@ -43,7 +47,11 @@ impl Reports {
         if self.computed_at.is_none_or(|at| at.elapsed() >= interval) {
             self.computed_at = Some(Instant::now());
             let (report, days) = compute_report(shared);
+            let health = shared.status.borrow().health.clone();
+            self.is_health_new |= self.health != health;
+            self.health = health;
             self.offer(request, report);
+            request.health = self.health.clone().filter(|_| request.report.is_some() || request.update.is_some());
             request.days = days.filter(|_| request.report.is_some());
         }
     }
@@ -54,7 +62,7 @@ impl Reports {
             true => at.elapsed() < REPEAT,
             false => at.elapsed() < REFRESH && !rides_along && is_similar(received, &report),
         };
-        if self.received.as_ref().is_some_and(is_good_enough) {
+        if !self.is_health_new && self.received.as_ref().is_some_and(is_good_enough) {
             return;
         }
         let has_catalogue = self.received.as_ref().is_some_and(|(received, _)| received.has_same_catalogue(&report));
@@ -69,6 +77,7 @@ impl Reports {
     pub fn record_answer(&mut self, request: &ExchangeRequest, answer: &ExchangeAnswer) {
         if let Some(report) = self.sent.take() {
             self.received = Some((report, Instant::now()));
+            self.is_health_new = false;
         }
         if request.report.is_some() {
             self.catalogue.clone_from(&answer.catalogue);

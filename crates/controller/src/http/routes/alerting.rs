@@ -1,9 +1,7 @@
-//! Keeps each receiver informed of the headline's colour and of the problems of upkeep, and sends the heartbeat.
+//! Keeps each receiver informed of the kitchen's problems, and sends the heartbeat.
 //!
 //! The leader sends these messages, and records each attempt in the log, so that the next leader continues. A node that has lost the
 //! majority sends its own alarm, and then owes the messages that follow it, until the receiver knows what the log says.
-
-mod colour;
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -13,16 +11,14 @@ use std::time::Duration;
 use brigade_kitchen::webhooks::{AlertLog, WebhookRow};
 use brigade_net::clock::boottime_ms;
 use brigade_net::files;
-use brigade_web::Message;
 use brigade_web::webhook::alerts::{ALERTS, Alert, Attempt, HEARTBEAT, Outbox, UPKEEP, convert_pause};
-use brigade_web::webhook::{Problems, dispatch};
+use brigade_web::webhook::{ProblemList, Severity, dispatch};
 
+use super::health_report::follow_problems;
 use crate::http::state::Api;
 use crate::http::state::observation::{cut_off, is_under_control, observe};
 use crate::upkeep::Upkeep;
 use crate::upkeep::alerts::{list_rows, may_record, record_attempt, to_receiver};
-
-use colour::{Colour, Watch};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const HEARTBEAT_MS: u64 = 60_000;
@@ -33,7 +29,7 @@ const OWED: &str = "alert-owed";
 pub(in crate::http) async fn follow(api: Api, upkeep: Arc<Upkeep>) {
     let outbox = Outbox::default();
     let sending = dispatch(outbox.clone(), upkeep.sender.clone());
-    let mut alerting = Alerting::new(api.clone(), upkeep, outbox);
+    let mut alerting = Alerting::new(api.clone(), outbox);
     let checking = async {
         loop {
             brigade_net::task::pause(CHECK_INTERVAL).await;
@@ -52,10 +48,7 @@ enum Role {
 
 struct Alerting {
     api: Api,
-    upkeep: Arc<Upkeep>,
     outbox: Outbox,
-    watch: Watch,
-    problems: Problems,
     heartbeat_at: u64,
     /// The receivers to which this node owed a message when it stopped.
     owed: BTreeSet<String>,
@@ -65,16 +58,13 @@ struct Alerting {
 }
 
 impl Alerting {
-    fn new(api: Api, upkeep: Arc<Upkeep>, outbox: Outbox) -> Self {
+    fn new(api: Api, outbox: Outbox) -> Self {
         let has_owed_file = locate_owed_file(&api).exists();
         let owed = list_rows(api.node()).into_iter().filter(|row| has_owed_file && !is_for_heartbeats(row));
         Self {
             owed: owed.map(|row| row.webhook.id).collect(),
             api,
-            upkeep,
             outbox,
-            watch: Watch::default(),
-            problems: Problems::default(),
             heartbeat_at: 0,
             has_owed_file,
             may_have_been_told: false,
@@ -82,23 +72,19 @@ impl Alerting {
     }
 
     async fn check(&mut self) {
-        if list_rows(self.api.node()).is_empty() {
-            self.outbox.follow_receivers(&[], boottime_ms());
-            (self.watch, self.problems) = Default::default();
-            return;
-        }
         let role = match cut_off(&self.api).await {
             Some(_) => Role::CutOff,
             None if self.api.node().is_leading() => Role::Leader,
             None => Role::Follower,
         };
+        let problems = follow_problems(&self.api, observe(&self.api, role == Role::CutOff));
         self.settle_attempts(role).await;
         let rows = list_rows(self.api.node());
         let convert = |row| convert_pause(to_receiver(row), self.api.node().now(), boottime_ms());
         self.outbox.follow_receivers(&rows.iter().map(convert).collect::<Vec<_>>(), boottime_ms());
         let (heartbeats, alerts): (Vec<_>, Vec<_>) = rows.into_iter().partition(is_for_heartbeats);
-        self.report_colour(&alerts, role);
-        self.report_problems(&alerts, role);
+        self.report_cooking(&alerts, role, &problems);
+        self.report_upkeep(&alerts, role, &problems);
         self.send_heartbeats(&heartbeats, role).await;
     }
 
@@ -127,29 +113,27 @@ impl Alerting {
         }
     }
 
-    fn report_colour(&mut self, rows: &[WebhookRow], role: Role) {
-        let headline = super::headline::read(&self.api, observe(&self.api, role == Role::CutOff)).body;
-        let present = self.watch.observe(headline.level, &headline.text, boottime_ms());
+    /// Reports the problems that the headline shows.
+    fn report_cooking(&mut self, rows: &[WebhookRow], role: Role, problems: &ProblemList) {
         let is_recorded = self.api.node().with_kitchen(|kitchen| kitchen.rules().records_alerts());
-        if let Some((colour, _)) = present.filter(|_| role == Role::Follower) {
-            self.may_have_been_told = colour != Colour::Green && !is_recorded;
+        if role == Role::Follower && problems.is_settled {
+            let is_well = problems.lasting.iter().all(|problem| Severity::parse(&problem.level) == Severity::Upkeep);
+            self.may_have_been_told = !is_well && !is_recorded;
         }
+        let is_alone = role == Role::CutOff && problems.lasting.iter().any(|problem| problem.cause == "control");
         let unrecorded = self.outbox.list_attempts().into_iter().filter(|attempt| attempt.notice.order == ALERTS);
         let mut owed: BTreeSet<String> = unrecorded.map(|attempt| attempt.receiver.0.id).collect();
         owed.extend(rows.iter().map(|row| row.webhook.id.clone()).filter(|id| self.owed.contains(id)));
         for WebhookRow { webhook, alerts, .. } in rows {
-            let sends = |colour| {
-                role == Role::Leader || owed.contains(&webhook.id) || (role == Role::CutOff && colour == Colour::Red)
-            };
-            let Some((colour, text)) = present.filter(|(colour, _)| sends(*colour)) else {
+            if !(role == Role::Leader || is_alone || owed.contains(&webhook.id)) {
                 self.outbox.withdraw(&webhook.id, ALERTS);
                 continue;
-            };
+            }
             let mut stored = alerts.clone();
             if self.owed.contains(&webhook.id) || (self.may_have_been_told && !is_recorded) {
                 stored.doubt_topic(ALERTS);
             }
-            self.outbox.inform(&webhook.id, colour.announce(&self.api.sources().cluster.kitchen, text), &stored);
+            self.outbox.report_problems(&webhook.id, ALERTS, &self.api.sources().cluster.kitchen, problems, &stored);
         }
         self.update_owed_file(!owed.is_empty() && is_recorded);
     }
@@ -165,19 +149,16 @@ impl Alerting {
         }
     }
 
-    fn report_problems(&mut self, rows: &[WebhookRow], role: Role) {
-        let describe = |message: Message| (identify_problem(&message), message.to_english());
-        let present: Vec<_> = self.upkeep.list_problems().into_iter().map(describe).collect();
-        let lasting = self.problems.observe(&present, boottime_ms()).filter(|_| role == Role::Leader);
+    fn report_upkeep(&self, rows: &[WebhookRow], role: Role, problems: &ProblemList) {
         for WebhookRow { webhook, alerts, .. } in rows {
-            let Some(mut problems) = lasting.clone() else {
+            if role != Role::Leader {
                 self.outbox.withdraw(&webhook.id, UPKEEP);
                 continue;
-            };
+            }
             // A receiver would hear of its own failure only when that has ended.
-            let own = identify_problem(&Message::new("upkeep.receiver_fails").with("webhook", &webhook.id));
-            problems.retain(|(code, _)| *code != own);
-            self.outbox.inform(&webhook.id, Alert::of_upkeep(&self.api.sources().cluster.kitchen, &problems), alerts);
+            let mut problems = problems.clone();
+            problems.lasting.retain(|it| it.cause != "upkeep.receiver_fails" || it.subject != webhook.id);
+            self.outbox.report_problems(&webhook.id, UPKEEP, &self.api.sources().cluster.kitchen, &problems, alerts);
         }
     }
 
@@ -207,12 +188,6 @@ fn is_news(Attempt { result, retry, .. }: &Attempt, stored: &AlertLog) -> bool {
         true => !stored.is_confirmed || stored.failures > 0,
         false => !stored.is_failing() || stored.failure != result.text || retry.is_gone || retry.after_ms > 0,
     }
-}
-
-/// The days until a disk is full are not part of the code, because each day would then send a message.
-fn identify_problem(message: &Message) -> String {
-    let subject = ["node", "webhook"].into_iter().find_map(|name| message.values.get(name));
-    format!("{}/{}", message.key, subject.map_or("", String::as_str))
 }
 
 fn locate_owed_file(api: &Api) -> PathBuf {
