@@ -1,6 +1,7 @@
 //! Tests the HTTP API and the operator's command line with real replicas, sockets and disks, but without devices.
 
 mod access;
+mod alerts;
 mod allergies;
 mod audit;
 mod cluster;

@@ -4,7 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
-use reqwest::Method;
+use reqwest::{Method, Url};
 use serde_json::{Value, json};
 
 use brigade_api::webhook::{
@@ -17,6 +17,7 @@ use super::table::table;
 use super::{Failure, Out, Session, span, text};
 use crate::kitchen::webhooks::Headers;
 use crate::web::webhook::alerts::{ALERTS, HEARTBEAT};
+use crate::web::webhook::{SERVICE_PREFIX, SERVICES};
 
 #[derive(Clone, Debug, Default, Subcommand)]
 pub enum Webhooks {
@@ -35,6 +36,9 @@ pub enum Webhooks {
         /// Send alerts about the kitchen's health, instead of orders.
         #[arg(long, conflicts_with_all = ["shop", "heartbeat"])]
         alerts: bool,
+        /// Write alerts as this chat or push service requires them.
+        #[arg(long, value_parser = SERVICES, conflicts_with_all = ["shop", "heartbeat"])]
+        service: Option<String>,
         /// Send a message every minute, instead of orders.
         #[arg(long, conflicts_with = "shop")]
         heartbeat: bool,
@@ -86,9 +90,12 @@ pub(super) async fn run(session: &Session, action: Webhooks, out: Out<'_>) -> Re
         Webhooks::List => {
             session.print(out, &client.get("/v1/webhooks").await?, |all: &WebhookList| format_webhooks(&all.items))
         }
-        Webhooks::Put { id, url, shop, alerts, heartbeat, rotate_secret, headers_file } => {
+        Webhooks::Put { id, url, shop, alerts, service, heartbeat, rotate_secret, headers_file } => {
+            let alerts = alerts || service.is_some();
             let shop = shop.or(alerts.then_some(ALERTS).or(heartbeat.then_some(HEARTBEAT)).map(str::to_owned));
-            let shop = if shop.is_some() { shop } else { find_alert_kind(session, &id).await? };
+            let old = find_alert_webhook(session, &id).await?;
+            let shop = shop.or(old.as_ref().and_then(|old| old.shop.clone()));
+            let url = name_service(url, service, old.as_ref().filter(|old| old.shop == shop));
             let headers =
                 headers_file.map(|path| read_headers(&path).map_err(|why| Failure::File { path, why })).transpose()?;
             let body = json!(WebhookBody { url, shop, rotate_secret, headers });
@@ -120,11 +127,23 @@ pub(super) async fn run(session: &Session, action: Webhooks, out: Out<'_>) -> Re
     }
 }
 
-/// Returns the `shop` of an existing webhook for alerts or heartbeats. A corrected URL must not turn it into one for orders.
-async fn find_alert_kind(session: &Session, id: &str) -> Result<Option<String>, Failure> {
+/// Returns an existing webhook for alerts or heartbeats. A corrected URL must not turn it into one for orders.
+async fn find_alert_webhook(session: &Session, id: &str) -> Result<Option<WebhookView>, Failure> {
     let all: WebhookList = super::parse(&session.client.get("/v1/webhooks").await?)?;
-    let shop = all.items.into_iter().find(|webhook| webhook.id == id).and_then(|webhook| webhook.shop);
-    Ok(shop.filter(|shop| [ALERTS, HEARTBEAT].contains(&shop.as_str())))
+    let is_for_alerts = |webhook: &WebhookView| matches!(webhook.shop.as_deref(), Some(ALERTS | HEARTBEAT));
+    Ok(all.items.into_iter().find(|webhook| webhook.id == id).filter(is_for_alerts))
+}
+
+/// Puts the service into the URL. A corrected URL on the same host keeps the old one, because Teams takes a wrong body without an error.
+fn name_service(url: String, service: Option<String>, old: Option<&WebhookView>) -> String {
+    let Ok(mut new) = Url::parse(&url) else { return url };
+    let old = old
+        .and_then(|old| Url::parse(&old.url).ok())
+        .filter(|old| old.host() == new.host() && new.fragment().is_none());
+    let kept = old.as_ref().and_then(|old| old.fragment()?.strip_prefix(SERVICE_PREFIX));
+    let Some(service) = service.as_deref().or(kept) else { return url };
+    new.set_fragment(Some(&format!("{SERVICE_PREFIX}{service}")));
+    new.into()
 }
 
 /// The headers come from a file, because other users can see a command's arguments.

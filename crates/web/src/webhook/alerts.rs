@@ -19,8 +19,8 @@ pub const HEARTBEAT: &str = "#heartbeat";
 /// The topic of the problems that don't affect the cooking yet, such as a failing backup.
 pub const UPKEEP: &str = "#upkeep";
 
-/// The types that must wake the owner.
-const URGENT: [&str; 2] = ["kitchen.alarm", "kitchen.silent"];
+/// The types that must wake the owner. A test shows whether they would.
+const URGENT: [&str; 3] = ["kitchen.alarm", "kitchen.silent", "kitchen.test"];
 /// A test must end before its request does.
 pub const TEST_TIMEOUT: Duration = Duration::from_secs(10);
 

@@ -10,6 +10,7 @@ use brigade_types::webhook::{Delivery, DeliveryState, Endpoint, Secret, Webhook}
 
 use super::alerts::{ALERTS, HEARTBEAT};
 use super::message::{WebhookMessage, format_secret, identify_message};
+use super::services::Service;
 
 pub use brigade_api::webhook::RedeliveryBody;
 
@@ -20,6 +21,9 @@ impl WebhookBody {
     pub fn build_webhook(&self, id: &str, url: &Url) -> Result<Webhook, String> {
         let shop = self.shop.as_deref().filter(|shop| ![ALERTS, HEARTBEAT].contains(shop));
         shop.map(check_name).transpose().map_err(|why| format!("shop: {why}"))?;
+        if Service::find(url)?.is_some() && self.shop.as_deref() != Some(ALERTS) {
+            return Err("url: only a webhook for alerts can name a service".to_owned());
+        }
         self.headers.as_ref().map(super::headers::convert_headers).transpose()?;
         Ok(Webhook { id: id.to_owned(), url: url.to_string(), shop: self.shop.clone(), secret: Secret(rand::random()) })
     }

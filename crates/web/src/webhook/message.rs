@@ -10,6 +10,8 @@ use utoipa::ToSchema;
 use brigade_api::webhook::WebhookOrder;
 use brigade_types::webhook::{Delivery, Notice, Secret};
 
+use super::services::{Service, escape_entities};
+
 brigade_api::define_webhook_message!();
 
 impl WebhookMessage {
@@ -36,14 +38,16 @@ impl WebhookMessage {
 }
 
 /// Returns the body of a request. An alert repeats its text at the top level, where Slack's incoming webhooks require it.
-pub(super) fn format_body(delivery: &Delivery) -> serde_json::Result<String> {
+pub(super) fn format_body(delivery: &Delivery, service: Option<Service>) -> serde_json::Result<String> {
     let Notice { status, wall, reason, kitchen, .. } = &delivery.notice;
     if !delivery.notice.is_alert() {
         return serde_json::to_string(&WebhookMessage::of(delivery));
     }
     let text = format!("{}: {}", kitchen.as_deref().unwrap_or_default(), reason.as_deref().unwrap_or_default());
-    // Slack takes these characters for links and mentions, and a text can contain a person's words.
-    let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+    if let Some(service) = service {
+        return Ok(service.format_body(&text));
+    }
+    let text = escape_entities(&text);
     let data = json!({ "kitchen": kitchen, "text": reason });
     serde_json::to_string(&json!({ "type": status, "timestamp": crate::rfc3339(*wall), "text": text, "data": data }))
 }

@@ -14,6 +14,7 @@ mod news;
 mod outbox;
 mod problems;
 mod sender;
+mod services;
 mod targets;
 
 pub use brigade_types::webhook::Secret;
@@ -22,4 +23,5 @@ pub use dispatch::{IN_FLIGHT_MAX, Job, Queue, dispatch, send_due};
 pub use message::sign_message;
 pub use problems::{ProblemList, Problems, Severity};
 pub use sender::Sender;
+pub use services::{SERVICE_PREFIX, SERVICES};
 pub use targets::{Network, Options, TargetError};

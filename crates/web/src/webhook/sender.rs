@@ -1,5 +1,5 @@
 //! Sends a single message. The sender does not follow redirects or use a proxy, because either would bypass the address check. It reads
-//! a response's body only to say why an alert was refused.
+//! a response's body only to learn whether, and why, an alert was refused.
 
 use std::error::Error;
 use std::sync::OnceLock;
@@ -16,6 +16,7 @@ use brigade_types::webhook::{Endpoint, Retry, SendResult};
 use super::alerts::is_urgent;
 use super::headers::{convert_headers, read_retry_after};
 use super::message::{format_body, identify_message, sign_message};
+use super::services::Service;
 use super::{Job, Options};
 
 /// Timeout for one attempt, including the time to connect.
@@ -23,6 +24,10 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 /// Maximum length of the result text. The limit is needed because results are stored, and an error message can include text from the
 /// receiver's certificate.
 const RESULT_CHARS_MAX: usize = 200;
+/// Healthchecks answers with status 200 and this body if a check does not exist.
+const UNKNOWN_CHECK: &str = "OK (not found)";
+/// The longest wait for the body of a response, whose status has arrived already.
+const BODY_TIMEOUT: Duration = Duration::from_secs(2);
 const JITTER_PCT_MAX: u8 = 20;
 
 pub struct Sender {
@@ -57,8 +62,8 @@ impl Sender {
         };
         let (is_delivered, text) = match response.map(|response| (response.status(), response)) {
             Ok((status, _)) if status.is_redirection() => (false, format!("{status}: register the final URL instead")),
-            Ok((status, response)) if status.is_client_error() && job.delivery.notice.is_alert() => {
-                (false, quote_refusal(response).await)
+            Ok((status, response)) if !status.is_server_error() && job.delivery.notice.is_alert() => {
+                judge_body(response).await
             }
             Ok((status, _)) => (status.is_success(), status.to_string()),
             Err(error) => (false, describe_cause(&*error)),
@@ -72,10 +77,12 @@ impl Sender {
         endpoint: &Endpoint,
     ) -> Result<Response, Box<dyn Error + Send + Sync>> {
         let id = &identify_message(delivery);
-        let body = format_body(delivery)?;
         // Check the URL again, because the address check in the client's DNS resolver does not run for literal IP addresses. The
         // configuration may also have changed since the webhook was registered.
-        let url = self.options.parse_target(&webhook.url)?;
+        let mut url = self.options.parse_target(&webhook.url)?;
+        let service = Service::find(&url).ok().flatten().filter(|_| delivery.notice.is_alert());
+        service.inspect(|service| service.complete_url(&mut url));
+        let body = format_body(delivery, service)?;
         let timestamp_s = wall_ms() / 1_000;
         let old = endpoint.old_secret.iter().filter(|(_, until)| wall_ms() < *until).map(|(secret, _)| secret);
         let secrets = [&webhook.secret].into_iter().chain(old);
@@ -91,7 +98,7 @@ impl Sender {
             .get_or_init(|| self.build_client())
             .post(url)
             .headers(headers)
-            .header("content-type", "application/json")
+            .header("content-type", service.map_or("application/json", Service::name_content_type))
             .header("webhook-signature", signatures.join(" "))
             .header("webhook-id", id)
             .header("webhook-timestamp", timestamp_s);
@@ -105,12 +112,15 @@ impl Sender {
     }
 }
 
-/// Returns the status with the start of the body, in which a service says what is wrong.
-async fn quote_refusal(mut response: Response) -> String {
-    let start = response.chunk().await.ok().flatten().unwrap_or_default();
-    let words = escape_controls(String::from_utf8_lossy(&start).trim());
+/// Returns whether an alert was taken, and the status. A refusal also has the start of the body, in which a service says what is wrong.
+async fn judge_body(mut response: Response) -> (bool, String) {
+    let start = tokio::time::timeout(BODY_TIMEOUT, response.chunk()).await.unwrap_or(Ok(None));
+    let words = escape_controls(String::from_utf8_lossy(&start.ok().flatten().unwrap_or_default()).trim());
+    if response.status().is_success() && words != UNKNOWN_CHECK {
+        return (true, response.status().to_string());
+    }
     let separator = if words.is_empty() { "" } else { ": " };
-    format!("{}{separator}{words:.RESULT_CHARS_MAX$}", response.status())
+    (false, format!("{}{separator}{words:.RESULT_CHARS_MAX$}", response.status()))
 }
 
 /// Returns the innermost cause, such as "Connection refused".
