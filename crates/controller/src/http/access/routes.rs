@@ -83,7 +83,7 @@ pub const OPEN: [Rule; 10] = [
 ];
 
 /// The routes of release 0.5.0 that need a token. The length is part of this public type, so later routes are in `LATER_RULES`.
-pub const RULES: [Rule; 110] = [
+pub const RULES: [Rule; 109] = [
     ("GET", "/metrics", READ_KITCHEN),
     ("GET", "/v1/access", ALL),
     ("GET", "/v1/orders", READ_ORDERS),
@@ -124,7 +124,6 @@ pub const RULES: [Rule; 110] = [
     ("DELETE", "/v1/devices/{id}/pairing", ADMIN_ONLY),
     ("GET", "/v1/kitchen", READ_ORDERS),
     ("GET", "/v1/headline", READ_KITCHEN),
-    ("GET", "/v1/problems", READ_KITCHEN),
     ("POST", "/v1/kitchen/drain", OPERATE),
     ("POST", "/v1/kitchen/undrain", OPERATE),
     ("POST", "/v1/kitchen/hold", OPERATE),
@@ -196,7 +195,7 @@ pub const RULES: [Rule; 110] = [
     ("GET", "/v1/alerts/receivers", ADMIN_ONLY),
 ];
 
-const LATER_RULES: &[Rule] = &[("POST", "/v1/incidents/{id}/claim", OPERATE)];
+const LATER_RULES: &[Rule] = &[("POST", "/v1/incidents/{id}/claim", OPERATE), ("GET", "/v1/problems", READ_KITCHEN)];
 
 /// Returns the rule of every route.
 pub fn list_rules() -> impl Iterator<Item = &'static Rule> {
