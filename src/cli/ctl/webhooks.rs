@@ -134,7 +134,7 @@ async fn find_alert_webhook(session: &Session, id: &str) -> Result<Option<Webhoo
     Ok(all.items.into_iter().find(|webhook| webhook.id == id).filter(is_for_alerts))
 }
 
-/// Puts the service into the URL. A corrected URL on the same host keeps the old one, because Teams takes a wrong body without an error.
+/// Puts the service into the URL. A corrected URL on the same host keeps its service, because Teams accepts a wrong body silently.
 fn name_service(url: String, service: Option<String>, old: Option<&WebhookView>) -> String {
     let Ok(mut new) = Url::parse(&url) else { return url };
     let old = old

@@ -36,7 +36,7 @@ pub(super) fn weigh(row: &KitchenRow, request: &ExchangeRequest, needs_catalogue
     }
 }
 
-/// Returns true if the request's report comes with another health than the cached one. That is none if the kitchen was downgraded.
+/// Returns true if the request has a report, and its `health` differs from the cached one. A downgraded kitchen sends no `health`.
 pub(super) fn has_other_health(row: &KitchenRow, request: &RequestEnvelope) -> bool {
     (request.report.is_some() || request.update.is_some()) && row.health != request.health
 }

@@ -2,8 +2,7 @@
 //! all show this headline.
 //!
 //! `findings` lists what is wrong, and the most severe finding takes precedence.
-//! The headline is available without a quorum, because it must be able to report the loss of
-//! quorum.
+//! The headline is available without a quorum, because it must be able to report the loss of quorum.
 //!
 //! Only this module decides when staff must empty the ovens by hand. Clients recognize that decision by the messages
 //! `headline.stop_robots`, `headline.rescue` and `headline.look`.

@@ -52,7 +52,7 @@ fn find_robot(question: &Question) -> Option<&DeviceId> {
     }
 }
 
-/// Returns the question in the wording that needs no precaution to be known. It stays the same while the incident is open.
+/// Returns the plain wording of a question, which does not depend on whether its station is locked.
 pub(super) fn describe_subject(question: &Question, kitchen: &Kitchen) -> Message {
     let about = |key, pizza: &PizzaId| Message::new(key).with("pizza", name_pizza(*pizza, question, kitchen));
     let name = |place| name_place(place, kitchen);

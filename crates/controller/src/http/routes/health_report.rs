@@ -38,7 +38,7 @@ pub(super) fn follow_problems(api: &Api, replica: ReplicaFacts) -> ProblemList {
     present.extend(api.0.upkeep.iter().flat_map(|upkeep| upkeep.list_problems()).map(describe_upkeep));
     let list = api.0.problems.lock().follow(present, hidden, boottime_ms());
     let health = describe_health(api, &replica, list.is_settled.then(|| list.lasting.clone()));
-    // The report looks for itself, so no task need wake up.
+    // The next report reads this value, so no task is woken.
     api.0.status.send_if_modified(|status| {
         status.health = Some(health);
         false
