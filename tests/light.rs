@@ -2,6 +2,7 @@
 
 mod access;
 mod cli;
+mod config_keys;
 mod ctl;
 mod decoders;
 mod http;

@@ -27,6 +27,7 @@ mod clock_doubt;
 mod clock_watch;
 pub mod configuration;
 mod core;
+pub mod declared;
 mod exchange;
 mod feed;
 mod forwards;

@@ -1,6 +1,7 @@
-//! The parts of a backend besides its database: its CA and its settings. Kitchens and shops trust that CA, so a backup includes both, sealed
+//! The parts of a backend besides its database: its CA, its settings and the files that they name. A backup includes them all, sealed
 //! with a recovery key that the owner keeps elsewhere.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -9,10 +10,12 @@ use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundK
 use serde::{Deserialize, Serialize};
 
 use brigade_net::input::read_text;
+use brigade_net::tls::renewal::Existing;
 use brigade_net::tls::{CA, CA_KEY};
 use brigade_net::{files, secret};
 
 use crate::Options;
+use crate::declared::DECLARED;
 
 /// The file beside the CA's key. It stays on the machine, which has the keys that it protects anyway.
 const RECOVERY_KEY: &str = "recovery-key";
@@ -28,6 +31,16 @@ pub struct Machine {
     pub authority_key: String,
     pub kitchens_ca: Option<String>,
     pub webhooks_ca: Option<String>,
+    /// The content of each file that `options` names, by the JSON pointer of its key. A backup of release 0.5.0 has only the two above.
+    #[serde(default)]
+    pub files: BTreeMap<String, String>,
+}
+
+/// Returns the JSON pointer and the path of each file that the options name.
+pub fn list_files(options: &Options) -> Vec<(String, PathBuf)> {
+    let options = serde_json::json!(options);
+    let values = DECLARED.iter().filter(|key| key.is_file).flat_map(|key| key.list_values(&options));
+    values.filter_map(|(pointer, path)| Some((pointer, path.as_str()?.into()))).collect()
 }
 
 /// 128 random bits, as eight groups of four hexadecimal digits. Case and separators don't matter, because it is typed from paper.
@@ -115,20 +128,41 @@ impl Machine {
     /// Returns None for a backend without its own CA. It was installed by hand, from files that its operator keeps.
     pub fn read(options: &Options) -> io::Result<Option<Self>> {
         let Some(dir) = find_keys(options) else { return Ok(None) };
-        let read = |path: &Option<PathBuf>| path.as_ref().map(read_text).transpose();
+        let read = |(pointer, path): (String, PathBuf)| {
+            let explain = |error| io::Error::other(format!("{} can't be read: {error}", path.display()));
+            Ok((pointer, read_text(&path).map_err(explain)?))
+        };
+        let files: BTreeMap<String, String> = list_files(options).into_iter().map(read).collect::<io::Result<_>>()?;
         Ok(Some(Self {
             options: options.clone(),
             authority: read_text(dir.join(CA))?,
             authority_key: read_text(dir.join(CA_KEY))?,
-            kitchens_ca: read(&options.ca)?,
-            webhooks_ca: read(&options.webhooks.ca)?,
+            kitchens_ca: files.get("/ca").cloned(),
+            webhooks_ca: files.get("/webhooks/ca").cloned(),
+            files,
         }))
+    }
+
+    /// Returns true if the owner has replaced the certificate that `init` has issued.
+    pub fn has_foreign_certificate(&self) -> bool {
+        match self.files.get("/tls_cert") {
+            Some(pem) => Existing::parse(pem).is_ok_and(|certificate| certificate.is_foreign()),
+            None => self
+                .options
+                .tls_cert
+                .as_ref()
+                .is_some_and(|path| path.parent() != self.options.tls_authority.as_deref()),
+        }
     }
 
     /// Returns a text that changes with the keys and the settings, but not with the machine's address.
     pub(crate) fn summarize(mut self) -> String {
         self.options.listen = Options::default().listen;
         self.options.urls.clear();
+        // A certificate from the backend's own CA names that address.
+        if !self.has_foreign_certificate() {
+            self.files.remove("/tls_cert");
+        }
         serde_json::json!(self).to_string()
     }
 }

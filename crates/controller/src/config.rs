@@ -10,6 +10,7 @@ mod backend_link;
 pub(crate) mod backups;
 mod broker_user;
 mod check;
+pub mod declared;
 pub mod document;
 mod embedded_access;
 pub(crate) mod enrolment;

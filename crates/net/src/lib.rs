@@ -10,6 +10,8 @@ pub mod backup_copies;
 pub mod backups;
 pub mod clock;
 #[cfg(feature = "server")]
+pub mod config_keys;
+#[cfg(feature = "server")]
 pub mod discovery;
 #[cfg(feature = "server")]
 pub mod doctor;
@@ -22,6 +24,7 @@ pub mod listener;
 pub mod loopback;
 #[cfg(feature = "server")]
 pub mod output;
+#[cfg(feature = "server")]
 #[cfg(feature = "server")]
 pub mod secret;
 pub mod shutdown;

@@ -6,7 +6,8 @@ use brigade_api::kitchen::upkeep::NodeUpkeepView;
 
 use super::Finding;
 use crate::config::Config;
-use crate::config::shared::{CA_FILES, COPY_COMMAND};
+use crate::config::declared::find_key;
+use crate::config::shared::{COPY_COMMAND, RULES_MAX, mask_secret_files};
 
 const TOPIC: &str = "settings";
 
@@ -14,8 +15,11 @@ const TOPIC: &str = "settings";
 pub fn compare_settings(config: &Config, nodes: &[NodeUpkeepView]) -> Vec<Finding> {
     let (known, silent): (Vec<_>, Vec<_>) = nodes.iter().filter(|node| !node.witness).partition(|node| node.responds);
     let keys: BTreeSet<&String> = known.iter().flat_map(|node| node.settings.keys()).collect();
-    let mut findings: Vec<Finding> = keys.into_iter().filter_map(|key| compare_values(key, &known)).collect();
-    if known.iter().any(|node| node.node == config.node && node.settings != config.list_shared_settings()) {
+    // One node is enough to postpone an upgrade.
+    let compared = keys.into_iter().filter(|key| *key != RULES_MAX);
+    let mut findings: Vec<Finding> = compared.filter_map(|key| compare_values(key, &known)).collect();
+    let own = mask_secret_files(config.list_shared_settings());
+    if known.iter().any(|node| node.node == config.node && node.settings != own) {
         findings.push(Finding::warning(
             TOPIC,
             "this node's file has changed since its start",
@@ -35,7 +39,7 @@ fn compare_values(key: &str, nodes: &[&NodeUpkeepView]) -> Option<Finding> {
     nodes.iter().any(|node| node.settings.get(key) != nodes[0].settings.get(key)).then_some(())?;
     let describe = |node: &&NodeUpkeepView| match node.settings.get(key) {
         None => format!("node {} does not set it", node.node),
-        Some(value) if CA_FILES.contains(&key) => {
+        Some(value) if find_key(key).is_some_and(|key| key.is_file) => {
             format!("node {} has a file with the hash {:.8}", node.node, crate::secret::digest(value))
         }
         Some(value) => format!("node {} has {value}", node.node),

@@ -3,7 +3,7 @@
 //! `backup.copy_command` runs on the new machine, and a root token can admit a node that reports any command. It is therefore taken only
 //! with `--keep-copy-command`, or if the code comes from a node whose own file has it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use anyhow::{Context, Result};
@@ -14,13 +14,18 @@ use brigade_web::invitation::{Code, Kind};
 use super::home::{Home, Server};
 use super::node_files::quote;
 use crate::config::Config;
-use crate::config::shared::{CA_FILES, COPY_COMMAND, KEYS};
+use crate::config::declared::find_key;
+use crate::config::shared::{COPY_COMMAND, select_inherited};
+use crate::kitchen::Rules;
 use crate::kitchen::enrolment::NodeSettings;
 use crate::kitchen::text::escape_controls;
 use crate::{files, secret};
 
 /// A code carries the command's hash as a further address, which earlier releases can't reach, and so skip.
 const VOUCHER: &str = "copy://";
+
+pub(super) const POLLED_ADVICE: &str = "The backend calls this kitchen. It needs each node's address in the kitchen's `urls`, and the kitchen's \
+                                        present CA in the file that its key `ca` names: see docs/operate/backend.md.";
 
 #[derive(clap::Args)]
 pub struct Consent {
@@ -35,27 +40,34 @@ pub struct Inherited {
     values: BTreeMap<String, toml::Value>,
     /// The kitchen's copy command, if it was not taken.
     declined: Option<toml::Value>,
+    /// The keys that name a file of the old machine, because its content could not travel.
+    pub missing_files: Vec<String>,
 }
 
 impl Inherited {
-    /// Ignores unknown keys, and writes the CA files. `voucher` is the hash in the code.
-    pub fn adopt(settings: &NodeSettings, home: &Home, consent: &Consent, voucher: Option<&str>) -> Result<Self> {
-        let known = settings.iter().filter(|(key, _)| KEYS.contains(&key.as_str()));
+    /// Ignores the keys that are not shared, and writes the files that the others name. `voucher` is the hash in the code.
+    pub fn adopt(settings: NodeSettings, home: &Home, consent: &Consent, voucher: Option<&str>) -> Result<Self> {
+        let known = select_inherited(settings, Rules::FIRST).into_iter();
         let mut values: BTreeMap<String, toml::Value> =
-            known.filter_map(|(key, json)| Some((key.clone(), serde_json::from_str(json).ok()?))).collect();
-        for key in CA_FILES {
-            if let Some(value) =
-                values.get_mut(key).filter(|value| value.as_str().is_some_and(|text| text.contains("-----BEGIN")))
-            {
-                let path = home.keys().join(format!("{}.pem", key.replace('.', "-")));
-                files::replace(&path, value.as_str().unwrap_or_default(), files::PUBLIC)
-                    .with_context(|| format!("can't write {}", path.display()))?;
-                *value = quote(path);
-            }
+            known.filter_map(|(key, json)| Some((key, serde_json::from_str(&json).ok()?))).collect();
+        let mut missing_files = Vec::new();
+        for (name, value) in &mut values {
+            let Some(key) = find_key(name).filter(|key| key.is_file) else { continue };
+            let (content, stem) = (value.as_str().unwrap_or_default(), name.replace(['.', '_'], "-"));
+            let (path, mode) = match key.is_secret {
+                true => (home.keys().join(stem), files::PRIVATE),
+                false if content.contains("-----BEGIN") => (home.keys().join(format!("{stem}.pem")), files::PUBLIC),
+                false => {
+                    missing_files.push(name.clone());
+                    continue;
+                }
+            };
+            files::replace(&path, content, mode).with_context(|| format!("can't write {}", path.display()))?;
+            *value = quote(path);
         }
         let is_vouched = values.get(COPY_COMMAND).and_then(toml::Value::as_str).map(hash_command).as_deref() == voucher;
         let declined = if consent.keep_copy_command || is_vouched { None } else { values.remove(COPY_COMMAND) };
-        Ok(Self { values, declined })
+        Ok(Self { values, declined, missing_files })
     }
 
     /// Moves the settings for which a grant has fields into it.
@@ -79,11 +91,13 @@ impl Inherited {
         Ok(())
     }
 
-    /// Writes the sections that a new file does not always have.
+    /// Writes the sections that `text` does not have yet.
     pub fn write_sections(&self, text: &mut String) -> std::fmt::Result {
-        for section in ["access", "storage", "traces", "webhooks"] {
-            if self.values.keys().any(|key| key.starts_with(&format!("{section}."))) {
-                writeln!(text, "\n[{section}]")?;
+        let sections: BTreeSet<&str> = self.values.keys().filter_map(|key| Some(key.split_once('.')?.0)).collect();
+        for section in sections {
+            let heading = format!("\n[{section}]\n");
+            if !text.contains(&heading) {
+                text.push_str(&heading);
                 self.write_lines(text, section)?;
             }
         }
@@ -93,6 +107,9 @@ impl Inherited {
     pub fn print(&self, home: &Home) {
         if !self.values.is_empty() {
             println!("Took the kitchen's settings: {}.", self.values.keys().cloned().collect::<Vec<_>>().join(", "));
+        }
+        if self.values.get("backend.mode").and_then(toml::Value::as_str) == Some("poll") {
+            println!("{POLLED_ADVICE}");
         }
         let show = |command: &toml::Value| escape_controls(&format!("copy_command = {command}"));
         if let Some(command) = self.values.get(COPY_COMMAND) {

@@ -2,18 +2,24 @@
 
 use serde_json::{Value, json};
 
+use brigade_kitchen::Rules;
 use brigade_kitchen::enrolment::NodeSettings;
+use brigade_net::config_keys::{Key, Scope};
+use brigade_net::{input, secret};
 
 use super::Config;
+use super::declared::{DECLARED, find_key};
 
 /// The name under which a new node gets the settings among its files.
 pub const FILE: &str = "settings.json";
 /// This key runs a command, so a new node must not take it on the word of the API alone.
 pub const COPY_COMMAND: &str = "backup.copy_command";
-/// The keys that name a file with CA certificates. Their value is that file's content, if it is small enough.
+/// Postpones the switch to newer rules.
+pub const RULES_MAX: &str = "rules_max";
+/// The shared keys of release 0.5.0 that name a file. Only programs for that release need this list: see `declared`.
 pub const CA_FILES: [&str; 2] = ["traces.ca", "webhooks.ca"];
 
-/// Addresses, paths and secrets belong to one machine, and are not listed. Neither is `access.mode`, which must not spread by itself.
+/// The shared keys of release 0.5.0. Only programs for that release need this list: see `declared`.
 pub const KEYS: [&str; 24] = [
     "access.audit_syslog",
     "access.failures_per_min",
@@ -45,29 +51,61 @@ pub const KEYS: [&str; 24] = [
 const VALUE_BYTES_MAX: usize = 16 << 10;
 
 impl Config {
-    /// Returns the shared settings that differ from their defaults.
+    /// Returns the settings that are not local, and differ from their defaults. A key that names a file has that file's content.
     pub fn list_shared_settings(&self) -> NodeSettings {
-        let bare =
-            json!({ "kitchen": "k", "node": 1, "nodes": [], "data_dir": "", "brokers": [], "backup": { "dir": "" } });
+        let bare = json!({
+            "kitchen": "k", "node": 1, "nodes": [], "data_dir": "", "brokers": [],
+            "backup": { "dir": "" }, "backend": {}, "tls": { "dir": "" },
+        });
         let defaults = json!(serde_json::from_value::<Self>(bare).expect("it has all required keys"));
         let own = json!(self);
-        let describe = |key: &str| {
-            let value = find_value(&own, key).filter(|value| Some(*value) != find_value(&defaults, key))?;
-            let text = read_certificates(key, value).unwrap_or_else(|| value.to_string());
-            (text.len() <= VALUE_BYTES_MAX).then(|| (key.to_owned(), text))
+        let describe = |key: &Key| {
+            let (pointer, value) = key.list_values(&own).pop()?;
+            (defaults.pointer(&pointer) != Some(value)).then(|| describe_setting(key, value))?
         };
-        KEYS.into_iter().filter_map(describe).collect()
+        DECLARED.iter().filter(|key| key.scope != Scope::Local).filter_map(describe).collect()
     }
 }
 
-fn find_value<'v>(config: &'v Value, key: &str) -> Option<&'v Value> {
-    config.pointer(&format!("/{}", key.replace('.', "/"))).filter(|value| !value.is_null())
+/// A secret travels as the content of its twin with `_file`, because other users may read a new node's configuration.
+fn describe_setting(key: &Key, value: &Value) -> Option<(String, String)> {
+    let path = value.as_str().filter(|_| key.is_file);
+    let value = match path {
+        Some(path) if key.is_secret => json!(input::read_secret(path).ok()?),
+        Some(path) => read_certificates(path).unwrap_or_else(|| value.clone()),
+        None => value.clone(),
+    };
+    let name = find_key(&format!("{}_file", key.name)).unwrap_or(key).name;
+    let text = if key.is_secret && key.scope == Scope::Equal { mask(&value.to_string()) } else { value.to_string() };
+    (text.len() <= VALUE_BYTES_MAX).then(|| (name.to_owned(), text))
 }
 
-fn read_certificates(key: &str, path: &Value) -> Option<String> {
-    let pem = brigade_net::input::read_text(path.as_str().filter(|_| CA_FILES.contains(&key))?).ok()?;
-    // A file that also has a private key must not leave its machine.
-    Some(json!(pem).to_string()).filter(|text| text.len() <= VALUE_BYTES_MAX && !text.contains("PRIVATE KEY"))
+/// Returns None for a file that is too large, or that also has a private key, which must not leave its machine.
+fn read_certificates(path: &str) -> Option<Value> {
+    let pem = input::read_text(path).ok().filter(|pem| !pem.contains("PRIVATE KEY"))?;
+    Some(json!(pem)).filter(|value| value.to_string().len() <= VALUE_BYTES_MAX)
+}
+
+fn mask(text: &str) -> String {
+    json!(secret::digest(text)).to_string()
+}
+
+/// Replaces the content of each secret file with its hash, which is enough to compare nodes.
+pub fn mask_secret_files(mut settings: NodeSettings) -> NodeSettings {
+    for (name, text) in &mut settings {
+        if find_key(name).is_some_and(|key| key.is_secret && key.is_file) {
+            *text = mask(text);
+        }
+    }
+    settings
+}
+
+/// Returns the settings that a new node of a kitchen with these rules inherits. An ended postponement would keep it from starting.
+pub fn select_inherited(mut settings: NodeSettings, rules: Rules) -> NodeSettings {
+    let has_ended = |name: &str, text: &str| name == RULES_MAX && text.parse().is_ok_and(|max| Rules(max) < rules);
+    settings
+        .retain(|name, text| find_key(name).is_some_and(|key| key.scope == Scope::Shared) && !has_ended(name, text));
+    settings
 }
 
 #[cfg(test)]
@@ -80,5 +118,17 @@ mod tests {
                     backup = { dir = '/b', keep = 3, every_h = 24 }\nwebhooks.allow = ['10.0.0.0/8']";
         let settings = toml::from_str::<Config>(text).unwrap().list_shared_settings();
         assert_eq!(json!(settings), json!({ "backup.keep": "3", "webhooks.allow": "[\"10.0.0.0/8\"]" }));
+    }
+
+    #[test]
+    fn backend_is_inherited_and_access_is_only_compared() {
+        let text = "kitchen = 'k'\nnode = 1\nnodes = []\ndata_dir = '/d'\nbrokers = []\nrules_max = 9\n\
+                    access.mode = 'open'\nbackend = { mode = 'poll', token = 'hunter2' }";
+        let settings = toml::from_str::<Config>(text).unwrap().list_shared_settings();
+        let shown = mask_secret_files(settings.clone());
+        assert!(shown.contains_key("access.mode") && !json!(shown).to_string().contains("hunter2"), "{shown:?}");
+        assert!(select_inherited(settings.clone(), Rules(9)).contains_key(RULES_MAX));
+        let inherited = json!({ "backend.mode": "\"poll\"", "backend.token_file": "\"hunter2\"" });
+        assert_eq!(json!(select_inherited(settings, Rules(10))), inherited);
     }
 }

@@ -2,36 +2,37 @@
 
 use toml::{Table, Value};
 
+use crate::{backend, config};
+
 /// Replacement for a secret.
 pub const REDACTED: &str = "(redacted)";
 /// Prefix of an API token. At least `TOKEN_DIGITS` hexadecimal digits follow.
 const TOKEN_PREFIX: &str = "brigade_";
 const TOKEN_DIGITS: usize = 64;
-/// A value is treated as secret if its key contains one of these words. A command may have a password among its arguments.
-const SECRET_NAMES: [&str; 6] = ["password", "token", "secret", "key", "authorization", "command"];
 
 /// Returns the configuration with secrets redacted. Comments are removed, because they may also contain secrets. Fails if the text is not
 /// valid TOML.
 pub fn configuration(text: &str) -> Result<String, String> {
     let mut table: Table = toml::from_str(text).map_err(|error| error.message().to_owned())?;
-    redact_table(&mut table);
+    redact_table(&mut table, &[]);
     toml::to_string(&table).map_err(|error| error.to_string())
 }
 
-fn redact_table(table: &mut Table) {
-    for (name, value) in table.iter_mut() {
-        let name = name.to_ascii_lowercase();
-        // The path to a secret file is not itself a secret.
-        let is_secret = SECRET_NAMES.iter().any(|part| name.contains(part)) && !name.ends_with("_file");
-        redact_value(value, is_secret);
-    }
+fn redact_table(table: &mut Table, path: &[&str]) {
+    table.iter_mut().for_each(|(name, value)| redact_value(value, &[path, &[name]].concat()));
 }
 
-fn redact_value(value: &mut Value, is_secret: bool) {
+/// A key that is not declared may be a misspelt secret. The path of a secret file is not itself a secret.
+fn is_secret(path: &[&str]) -> bool {
+    let mut keys = config::declared::DECLARED.iter().chain(backend::declared::DECLARED);
+    keys.find(|key| key.covers(path)).is_none_or(|key| key.is_secret && !key.is_file)
+}
+
+fn redact_value(value: &mut Value, path: &[&str]) {
     match value {
-        Value::Table(table) => redact_table(table),
-        Value::Array(values) => values.iter_mut().for_each(|value| redact_value(value, is_secret)),
-        other if is_secret => *other = Value::from(REDACTED),
+        Value::Table(table) => redact_table(table, path),
+        Value::Array(values) => values.iter_mut().for_each(|value| redact_value(value, path)),
+        other if is_secret(path) => *other = Value::from(REDACTED),
         Value::String(text) => *text = without_user(text),
         Value::Integer(_) | Value::Float(_) | Value::Boolean(_) | Value::Datetime(_) => {}
     }
@@ -101,6 +102,8 @@ mod tests {
             kitchen = "k1"   # the password is hunter2
             brokers = ["mqtt://ann:hunter2@10.0.0.11:1883"]
             broker_user = { name = "controller", password = "hunter2" }
+            database = "postgres://db/brigade?password=hunter2"
+            pasword = "hunter2"
             access = { admin_token_file = "/etc/token" }
             [backend]
             token = "hunter2"
