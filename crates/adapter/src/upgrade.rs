@@ -2,10 +2,6 @@
 //! pause in the work.
 
 use std::io;
-use std::os::unix::fs::MetadataExt;
-use std::os::unix::process::CommandExt;
-use std::path::{Path, PathBuf};
-use std::process::Stdio;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -14,6 +10,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::info;
 
 use super::panel::Panel;
+use brigade_net::program::Program;
 use brigade_protocol::Mode;
 
 const CHECK_EVERY: Duration = Duration::from_millis(200);
@@ -23,16 +20,13 @@ const PAUSE: Duration = Duration::from_secs(30);
 const RETRY_EVERY: Duration = Duration::from_secs(10);
 
 pub(super) struct Upgrade {
-    program: PathBuf,
-    /// The inode of the running program. A package manager installs a new file, instead of changing the old one.
-    inode: u64,
+    program: Program,
     is_due: AtomicBool,
 }
 
 impl Upgrade {
     pub fn of_this_process() -> io::Result<Self> {
-        let inode = Path::new("/proc/self/exe").metadata()?.ino();
-        Ok(Self { program: std::env::current_exe()?, inode, is_due: AtomicBool::new(false) })
+        Ok(Self { program: Program::of_this_process()?, is_due: AtomicBool::new(false) })
     }
 
     /// Cancels `shutdown` once there is a new program that runs, and all devices have a pause.
@@ -42,10 +36,10 @@ impl Upgrade {
         let mut trial_at = Instant::now();
         loop {
             sleep(CHECK_EVERY).await;
-            if !self.is_replaced() {
+            if self.program.find_replacement().is_none() {
                 is_installed = false;
             } else if !is_installed && Instant::now() >= trial_at {
-                is_installed = self.can_start().await;
+                is_installed = self.program.try_out(&["--version".as_ref()]).await.is_ok();
                 trial_at = Instant::now() + RETRY_EVERY;
                 if is_installed {
                     info!("A new program is installed, so the adapter restarts at the next pause");
@@ -67,18 +61,7 @@ impl Upgrade {
             return Ok(());
         }
         info!("The adapter is restarting with the new program");
-        brigade_net::output::close_log();
-        Err(std::process::Command::new(&self.program).args(std::env::args_os().skip(1)).exec())
-    }
-
-    fn is_replaced(&self) -> bool {
-        self.program.metadata().is_ok_and(|file| file.ino() != self.inode)
-    }
-
-    async fn can_start(&self) -> bool {
-        let mut command = tokio::process::Command::new(&self.program);
-        command.arg("--version").stdout(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true);
-        matches!(tokio::time::timeout(RETRY_EVERY, command.status()).await, Ok(Ok(status)) if status.success())
+        Err(self.program.start_instead(std::env::args_os().skip(1)))
     }
 }
 

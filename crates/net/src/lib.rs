@@ -25,6 +25,7 @@ pub mod loopback;
 #[cfg(feature = "server")]
 pub mod output;
 #[cfg(feature = "server")]
+pub mod program;
 #[cfg(feature = "server")]
 pub mod secret;
 pub mod shutdown;
