@@ -48,10 +48,14 @@ pub(super) async fn serve(path: &Path) -> ExitCode {
         Ok(stop) => stop,
         Err(error) => return super::exit_code(Err(anyhow::Error::from(error))),
     };
-    match node::run(config, stop).await {
+    match node::run_installed(config, path, stop).await {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) if error.is::<node::Restart>() => restart("controller", path),
         Err(error) => {
+            if let Some(upgrade) = error.downcast_ref::<node::Upgrade>() {
+                let error = upgrade.0.start_instead(["controller".as_ref(), "--config".as_ref(), path.as_os_str()]);
+                return super::exit_code(Err(anyhow::Error::from(error).context("can't start the new program")));
+            }
             eprintln!("brigade: {}", super::format_error(&error));
             ExitCode::from(node::exit_code(&error))
         }

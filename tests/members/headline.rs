@@ -76,7 +76,11 @@ fn kitchen_held_on_old_rules_names_member_until_it_is_upgraded() {
         site.wait_for_warning(node, "because node 3 has not reported");
     }
     site.cluster.start(&[3]);
-    site.wait_for_warning(1, &format!("because node 3 supports only version {old}"));
+    // A deliberate postponement is only a reminder, also on the node that has it.
+    for node in ALL {
+        site.wait_for_warning(node, "These protections are waiting");
+        site.wait_for_headline(node, "All well");
+    }
     site.cluster.kill(3);
     site.cluster.node(3).environment.clear();
     site.cluster.start(&[3]);

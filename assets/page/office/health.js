@@ -10,11 +10,13 @@ const HOUR_MS = 3_600_000;
 const SINCE = new Intl.DateTimeFormat(locale, { dateStyle: "medium", timeStyle: "short" });
 
 /**
- * Draws nothing for a kitchen of an earlier release, which reports no nodes.
+ * A kitchen of an earlier release reports no problems and no nodes.
  * @param {KitchenHealthView | undefined} health
  */
 export function drawHealth(health) {
-  if (!health?.nodes?.length) return null;
+  const why = health?.poll_failure;
+  const failure = why ? h("p.bad", { key: "poll" }, t("office.poll_failure", { why })) : null;
+  if (!health?.nodes?.length) return failure;
   const problems = (health.problems ?? []).map(({ cause, subject, level, since, summary, cure }) =>
     h(
       "tr",
@@ -26,14 +28,19 @@ export function drawHealth(health) {
       ]),
     ),
   );
-  const nodes = health.nodes.map(({ node, state = "", version }) =>
+  const nodes = health.nodes.map(({ node, state = "", version, installed }) =>
     h(
       "tr",
       { key: node },
-      drawCells([String(node), h(state === "down" ? "b.bad" : "span", {}, translate("node", state)), version ?? "?"]),
+      drawCells([
+        String(node),
+        h(state === "down" ? "b.bad" : "span", {}, translate("node", state)),
+        installed ? t("office.installed", { version: version ?? "?", installed }) : (version ?? "?"),
+      ]),
     ),
   );
   return [
+    failure,
     drawList("office.problems", ["since", "problem", "cure"], problems),
     drawList("office.nodes", ["replica", "status", "software"], nodes),
     h(health.copied_at ? "p.soft" : "p.warn", { key: "copy" }, describeCopy(health.copied_at)),

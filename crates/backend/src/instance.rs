@@ -138,6 +138,7 @@ impl Backend {
             feed: feed.clone(),
             keeper: keeper.clone(),
             bulletins: Default::default(),
+            poll_failures: Default::default(),
             stop: stop.clone(),
         });
         let housekeeping =

@@ -20,4 +20,5 @@ mod offers;
 mod photos;
 mod site;
 mod token;
+mod upgrade_record;
 pub mod upkeep;

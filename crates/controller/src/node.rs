@@ -31,8 +31,10 @@ use crate::http;
 use crate::leader::backend_sync::contact;
 use crate::leader::{self, HeartbeatRecorder};
 use crate::upkeep::Upkeep;
+use crate::upkeep::upgrade::Watcher;
 use brigade_mqtt::broker::{Broker, Options as BrokerOptions};
 use brigade_net::files;
+use brigade_net::program::Program;
 use brigade_net::task::{self, Task};
 use brigade_net::tls::{self, Acceptor, Dialer};
 use brigade_replica::{self as raft, RaftNode};
@@ -44,15 +46,36 @@ use supervisor::Supervisor;
 
 pub use enrolled::Restart;
 
+/// The node has stopped in order to start this newly installed program.
+#[derive(Debug, thiserror::Error)]
+#[error("this node has a new program, and must be started again")]
+#[non_exhaustive]
+pub struct Upgrade(pub Program);
+
 /// Runs one controller until `stop` is cancelled, or until its storage can no longer be trusted. Fails with `Restart` if the node must be
 /// started again.
 pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
-    let (config, ending) = (Arc::new(Config { raft: config.read_raft(), ..config }), stop.child_token());
-    serve(config, &ending).await?;
-    if stop.is_cancelled() { Ok(()) } else { Err(Restart.into()) }
+    run_watching(config, None, stop).await
 }
 
-async fn serve(config: Arc<Config>, stop: &CancellationToken) -> Result<()> {
+/// Like `run`, but also fails with `Upgrade`. `path` is the configuration's file, which a new program must accept.
+pub async fn run_installed(config: Config, path: &Path, stop: CancellationToken) -> Result<()> {
+    let program =
+        Program::of_this_process().inspect_err(|error| warn!("This node can't notice a new program: {error}"));
+    run_watching(config, program.ok().map(|program| Arc::new(Watcher::new(program, path.to_owned()))), stop).await
+}
+
+async fn run_watching(config: Config, watcher: Option<Arc<Watcher>>, stop: CancellationToken) -> Result<()> {
+    let (config, ending) = (Arc::new(Config { raft: config.read_raft(), ..config }), stop.child_token());
+    serve(config, watcher.clone(), &ending).await?;
+    match watcher.filter(|watcher| watcher.is_due()) {
+        _ if stop.is_cancelled() => Ok(()),
+        Some(watcher) => Err(Upgrade(watcher.program.clone()).into()),
+        None => Err(Restart.into()),
+    }
+}
+
+async fn serve(config: Arc<Config>, watcher: Option<Arc<Watcher>>, stop: &CancellationToken) -> Result<()> {
     let (_, api_address) = config.listen_addresses()?;
     let access = config.access_options()?;
     let signing_key = config.read_signing_key()?;
@@ -126,6 +149,10 @@ async fn serve(config: Arc<Config>, stop: &CancellationToken) -> Result<()> {
     supervisor
         .spawn("webhooks", (node.clone(), webhook_sender), |(node, sender), stop| webhooks::run(node, sender, stop));
     spawn_optional_services(&mut supervisor, &config, &node);
+    if let Some(watcher) = watcher {
+        let input = (watcher, upkeep.clone(), stop.clone());
+        supervisor.spawn_observer("program", input, |(watcher, upkeep, stop)| watcher.run(upkeep, stop));
+    }
     supervisor.spawn_observer("upkeep", upkeep, Upkeep::run);
     let options =
         leader::Options { signing_key, broker_dialer: dialer, peer_dialer: peers_dialer, ..config.leader_options() };

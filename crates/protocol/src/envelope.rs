@@ -53,6 +53,9 @@ pub struct AnswerEnvelope {
     /// The allergies of the orders in `assignments` and `changes`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub allergies: Vec<OrderAllergy>,
+    /// Head office's order to finish the upgrade to this rules version. It is repeated until the kitchen reports that version.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ordered_rules: Option<u32>,
 }
 
 /// The allergy of one order. The receiver adds it to its own copy.
@@ -162,7 +165,7 @@ wrap!(
     ExchangeRequest,
     RequestExtras { allergies: Option<Vec<OrderAllergy>>, wall: u64, days: PastDays, health: KitchenHealth }
 );
-wrap!(AnswerEnvelope, ExchangeAnswer, AnswerExtras { allergies: Vec<OrderAllergy> });
+wrap!(AnswerEnvelope, ExchangeAnswer, AnswerExtras { allergies: Vec<OrderAllergy>, ordered_rules: u32 });
 
 /// Reads an envelope in one pass. serde's `flatten` would copy each message first, and its errors would name no field.
 struct Opener<M, E>(PhantomData<(M, E)>);

@@ -18,6 +18,9 @@ pub struct KitchenHealth {
     pub nodes: Vec<NodeHealth>,
     /// When the newest backup in another place was taken (RFC 3339, UTC). Null if none is known.
     pub copied_at: Option<String>,
+    /// The rules version to which the kitchen would switch if head office ordered it. Omitted unless an upgrade waits only for that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub finishable_rules: Option<u32>,
 }
 
 /// One thing that is wrong. Its cause and its subject identify it.
@@ -47,4 +50,7 @@ pub struct NodeHealth {
     pub state: String,
     /// The release that it last announced, if any.
     pub version: Option<String>,
+    /// The release of a newly installed program that waits for the node's turn to restart.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub installed: Option<String>,
 }

@@ -170,6 +170,7 @@ fn hint(word: &str) -> Option<&'static str> {
         "no-certificate" | "configured-by-hand" => Some("see docs/start/manual.md"),
         "device-taken" => Some("brigade ctl devices list"),
         "backend-refused" => Some("`brigade backend invite` on the backend's machine prints a new code"),
+        "upgrade-waits" => Some("brigade ctl upgrade shows each node"),
         "unknown-import" => Some("brigade ctl imports list"),
         "unknown-webhook" => Some("brigade ctl webhooks list"),
         "unknown-delivery" => Some("brigade ctl webhooks deliveries ID"),

@@ -153,6 +153,8 @@ pub enum Action {
     Events(events::Events),
     /// Show the nodes, change cluster membership, or transfer leadership.
     Cluster(Noun<cluster::Cluster>),
+    /// Show, prepare or finish an upgrade, or take a turn to reboot.
+    Upgrade(Noun<upgrade::Upgrade>),
     /// Back up the whole kitchen to one file.
     ///
     /// The backup is read from a running node or, with --data-dir, from a stopped one.
@@ -255,6 +257,7 @@ async fn dispatch(command: Command, out: Out<'_>) -> Result<(), Failure> {
         Action::FoodSafety(noun) => food_safety::run(&session, noun.into_verb(), out).await,
         Action::Events(events) => events::run(&session, events, out).await,
         Action::Cluster(noun) => cluster::run(&session, noun.into_verb(), out).await,
+        Action::Upgrade(noun) => upgrade::run(&session, noun.into_verb(), out).await,
         Action::Backup(action) => backup::back_up(&session, action, out).await,
         Action::Verify(action) => backup::verify(&session, &action, out),
         Action::Restore(action) => backup::restore(&session, &action, out),

@@ -27,5 +27,6 @@ pub mod status;
 pub mod stock;
 pub mod timeline;
 pub mod token;
+pub mod upgrade;
 pub mod upkeep;
 pub mod words;

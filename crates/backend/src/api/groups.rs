@@ -18,7 +18,7 @@ const ON_ONE_KITCHEN: [&str; 6] = [
 ];
 
 /// Operations whose handlers keep to the group, or that reveal nothing about any kitchen.
-const FILTERED: [&str; 21] = [
+const FILTERED: [&str; 22] = [
     "acknowledge_escalation",
     "cancel_order",
     "change_order",
@@ -26,6 +26,7 @@ const FILTERED: [&str; 21] = [
     "edit_order",
     "export_order",
     "export_orders",
+    "finish_kitchen_upgrades",
     "follow_order",
     "issue_guest_link",
     "list_escalations",

@@ -43,6 +43,8 @@ pub(super) async fn list(
         let mut view = KitchenHealthView::default();
         view.kitchen = kitchen.id().to_string();
         view.reachable = kitchen.row.report.is_some() && kitchen.state != KitchenState::Unreachable;
+        view.poll_failure =
+            backend.exchange.poll_failures.lock().get(kitchen.id()).filter(|_| !view.reachable).cloned();
         view.health = kitchen.row.health.clone().unwrap_or_default();
         view
     };

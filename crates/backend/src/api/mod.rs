@@ -37,6 +37,7 @@ mod schemas;
 mod settings;
 mod signatures;
 mod tokens;
+mod upgrades;
 mod views;
 mod webhooks;
 
@@ -116,6 +117,7 @@ fn described() -> OpenApiRouter<Backend> {
         .merge(menu_document::routes())
         .routes(routes!(overview::show))
         .routes(routes!(health_reports::list))
+        .routes(routes!(upgrades::finish))
         .routes(routes!(kitchens::list))
         .routes(routes!(kitchens::put, kitchens::change, kitchens::show, kitchens::retire))
         .routes(routes!(kitchens::renew_token))

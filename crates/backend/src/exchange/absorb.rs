@@ -165,6 +165,9 @@ async fn absorb(
     intake.tally_day(connection, counted).await?;
     intake.note_configuration(connection).await?;
     let report = intake.take_report();
+    if intake.take_fulfilled_order() {
+        store::end_switch_order(connection, &intake.kitchen).await?;
+    }
     if let Some(days) = intake.request.days.as_ref().filter(|_| intake.weight == Weight::Catalogue) {
         store::put_kitchen_days(connection, &intake.kitchen, days).await?;
     }
@@ -240,6 +243,14 @@ impl Intake {
             (self.ledger.stamp, self.ledger.tallied_day, self.ledger.configuration);
         row.configuration_refused.clone_from(&self.ledger.configuration_refused);
         reports::encode(row, stored)
+    }
+
+    /// Returns true if the kitchen now has the rules that head office has ordered. Removes the order from the cached row.
+    fn take_fulfilled_order(&self) -> bool {
+        let mut directory = self.exchange.kitchens.directory();
+        let Some(row) = directory.row_mut(&self.kitchen) else { return false };
+        let reported = row.report.as_ref().and_then(|report| report.rules);
+        row.ordered_rules.take_if(|ordered| reported >= Some(*ordered)).is_some()
     }
 
     fn conclude(self, signals: u64) -> Absorbed {

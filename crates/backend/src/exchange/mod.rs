@@ -80,6 +80,8 @@ pub(crate) struct Exchange {
     pub feed: Arc<Feed>,
     pub keeper: Arc<Keeper>,
     pub bulletins: bulletins::Outbox,
+    /// Why this instance can't poll a kitchen, if a person must act.
+    pub poll_failures: parking_lot::Mutex<std::collections::BTreeMap<Id, String>>,
     /// Cancelling this token ends all waiting exchanges.
     pub stop: CancellationToken,
 }
@@ -127,7 +129,9 @@ impl Exchange {
             poll_after_ms: is_paced.then(|| POLL_AFTER_MS.min(self.core.options().wait_ms_max())),
             ..answer.message
         };
-        Ok(AnswerEnvelope::new(message, answer.allergies))
+        let mut envelope = AnswerEnvelope::new(message, answer.allergies);
+        envelope.ordered_rules = self.kitchens.directory().row(kitchen).and_then(|row| row.ordered_rules);
+        Ok(envelope)
     }
 
     fn limit_wait_ms(&self, request: &ExchangeRequest, waiting: Waiting) -> Millis {

@@ -19,6 +19,7 @@ use brigade_net::task::{Task, spawn_brief, with_clone};
 use brigade_net::tls::Dialer;
 use brigade_protocol::envelope::{AnswerEnvelope, RequestEnvelope};
 use brigade_protocol::{Id, Millis};
+use brigade_types::text::escape_controls;
 
 use super::{Exchange, ExchangeError, Waiting};
 use crate::configuration::{ConfigurationError, served};
@@ -39,8 +40,10 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 enum PollError {
     #[error("no URL is registered")]
     NoUrl,
-    #[error("the request failed: {0}")]
+    #[error(transparent)]
     Http(#[from] reqwest::Error),
+    #[error("the kitchen answered {status}: {detail}")]
+    Refused { status: StatusCode, is_polled: bool, detail: String },
     #[error(transparent)]
     Exchange(#[from] ExchangeError),
     #[error(transparent)]
@@ -48,14 +51,33 @@ enum PollError {
 }
 
 impl PollError {
-    /// Returns true if the kitchen rejected the backend's token.
-    fn is_refusal(&self) -> bool {
-        let status = match self {
-            Self::Http(error) => error.status(),
-            Self::NoUrl | Self::Exchange(_) | Self::Menu(_) => None,
-        };
-        matches!(status, Some(StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN))
+    /// Returns the cause with its cure, or None if the node is merely away.
+    fn explain(&self) -> Option<String> {
+        match self {
+            Self::Refused { status: StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN, is_polled: true, .. } => Some(
+                "it rejected the backend's token: create a token with the role backend in the kitchen, and register it here as the kitchen's api_token".to_owned(),
+            ),
+            Self::Refused { status, .. } => status.is_client_error().then(|| self.to_string()),
+            Self::Http(error) => {
+                let causes = std::iter::successors(Some(error as &dyn std::error::Error), |cause| cause.source());
+                let why = causes.map(ToString::to_string).find(|text| text.contains("certificate"))?;
+                Some(format!("{why}: put the kitchen's present CA into the file that `ca` names, and restart the backend"))
+            }
+            Self::NoUrl => Some(self.to_string()),
+            Self::Exchange(_) | Self::Menu(_) => None,
+        }
     }
+}
+
+/// Returns the response, or the problem that it reports.
+async fn check_response(response: reqwest::Response) -> Result<reqwest::Response, PollError> {
+    let status = response.status();
+    if status.is_success() {
+        return Ok(response);
+    }
+    let problem: serde_json::Value = response.json().await.unwrap_or_default();
+    let read = |name: &str| escape_controls(&format!("{:.300}", problem[name].as_str().unwrap_or_default()));
+    Err(PollError::Refused { status, is_polled: !read("type").ends_with("not-polled"), detail: read("detail") })
 }
 
 /// The kitchens that this instance polls.
@@ -181,15 +203,19 @@ impl Exchange {
 /// Runs the exchange loop for one kitchen.
 async fn poll(exchange: Arc<Exchange>, client: reqwest::Client, kitchen: Id) {
     let (mut tries, mut retry_ms) = (0, RETRY_MS.0);
-    let (mut last, mut is_refused) = (None, false);
+    let mut last = None;
     loop {
         match turn(&exchange, &client, &kitchen, tries, &mut last).await {
-            Ok(()) => (retry_ms, is_refused) = (RETRY_MS.0, false),
+            Ok(()) => {
+                retry_ms = RETRY_MS.0;
+                exchange.poll_failures.lock().remove(&kitchen);
+            }
             Err(error) => {
                 // Warn only once, because the poller keeps retrying.
-                if error.is_refusal() && !std::mem::replace(&mut is_refused, true) {
-                    let what = "create a token with the role backend in the kitchen, and register it here as the kitchen's api_token";
-                    tracing::warn!(%kitchen, %error, "Kitchen {kitchen} rejected the backend's token: {what}");
+                if let Some(why) = error.explain()
+                    && exchange.poll_failures.lock().insert(kitchen.clone(), why.clone()).is_none()
+                {
+                    tracing::warn!(%kitchen, %error, "Kitchen {kitchen} can't be polled: {why}");
                 }
                 tracing::debug!(%kitchen, %error, "Failed to poll kitchen {kitchen}: {error}");
                 metrics::counter!("brigade_backend_polls_failed_total").increment(1);
@@ -256,15 +282,15 @@ struct KitchenClient<'a> {
 }
 
 impl KitchenClient<'_> {
-    async fn fetch_request(&self, wait_ms: Millis) -> Result<RequestEnvelope, reqwest::Error> {
+    async fn fetch_request(&self, wait_ms: Millis) -> Result<RequestEnvelope, PollError> {
         let request = self.client.get(&self.url).query(&[("wait_ms", wait_ms)]);
         let request = request.timeout(Duration::from_millis(wait_ms) + RESPONSE_TIMEOUT);
-        self.authorized(request).send().await?.error_for_status()?.json().await
+        Ok(check_response(self.authorized(request).send().await?).await?.json().await?)
     }
 
-    async fn send_answer(&self, answer: &AnswerEnvelope) -> Result<(), reqwest::Error> {
+    async fn send_answer(&self, answer: &AnswerEnvelope) -> Result<(), PollError> {
         let request = self.client.put(&self.url).json(answer).timeout(RESPONSE_TIMEOUT);
-        self.authorized(request).send().await?.error_for_status().map(drop)
+        check_response(self.authorized(request).send().await?).await.map(drop)
     }
 
     /// Stores the kitchen's whole menu, unless the backend has this revision already.

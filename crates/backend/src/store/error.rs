@@ -41,6 +41,11 @@ fn explain_migration(error: &MigrateError) -> &'static str {
 }
 
 impl Error {
+    /// Returns true if a later release has upgraded the database, so that another start can't help.
+    pub fn is_schema_newer(&self) -> bool {
+        matches!(self, Self::Migrate(MigrateError::VersionMissing(_)))
+    }
+
     /// Returns the message together with its cause.
     pub(crate) fn explain(&self) -> String {
         std::error::Error::source(self).map_or_else(|| self.to_string(), |cause| format!("{self}: {cause}"))

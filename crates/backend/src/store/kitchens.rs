@@ -74,6 +74,8 @@ pub struct KitchenRow {
     pub(crate) catalogue: String,
     /// The lasting problems and the nodes, if the kitchen reports them.
     pub(crate) health: Option<KitchenHealth>,
+    /// The rules version to which head office has ordered the kitchen to switch.
+    pub(crate) ordered_rules: Option<u32>,
 }
 
 /// The column `report`. A release that does not know `health` ignores it.
@@ -155,6 +157,7 @@ fn kitchen_of(row: &AnyRow) -> Result<KitchenRow, Error> {
         report: report_of(row)?,
         catalogue: text(row, "catalogue")?,
         health: health_of(row)?,
+        ordered_rules: u32::try_from(number(row, "ordered_rules")?).ok().filter(|rules| *rules > 0),
         menu: json(&text(row, "menu")?, "a kitchen's menu")?,
         contact_wall: number(row, "contact_wall")?,
         configuration: number(row, "configuration")?,

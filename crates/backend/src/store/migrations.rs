@@ -7,7 +7,7 @@ use super::Error;
 use super::tokens::FIRST_RELEASE;
 
 /// Schema migrations, in order. Never edit a migration that has been released.
-const MIGRATIONS: [(&str, &str); 11] = [
+const MIGRATIONS: [(&str, &str); 12] = [
     ("the tables", include_str!("schema.sql")),
     ("access control", include_str!("access.sql")),
     ("changes to orders", include_str!("amendments.sql")),
@@ -19,6 +19,7 @@ const MIGRATIONS: [(&str, &str); 11] = [
     ("log lines in batches", include_str!("batches.sql")),
     ("late edits and option groups", include_str!("late_edits.sql")),
     ("holds and the days of kitchens", include_str!("clocks.sql")),
+    ("orders to finish upgrades", include_str!("upgrades.sql")),
 ];
 
 /// A statement of migration 2 that must not run, because it would lock out an operator who has no other token.

@@ -41,6 +41,7 @@ mod rollouts;
 mod selection;
 mod tallies;
 mod tokens;
+mod upgrades;
 mod webhooks;
 mod writer;
 
@@ -74,6 +75,7 @@ pub use orders::{
     Change, NewOrder, OrderRow, amend_order, change_order, insert_order, list_open_orders, lock_order, order_in,
 };
 pub use tokens::{Holder, Role, TokenRow, add_token, record_use, remove_token, remove_tokens, take_token, token_in};
+pub(crate) use upgrades::{end_switch_order, order_switches};
 pub use webhooks::{put_webhook, remove_webhook};
 
 pub(crate) use alerts::record_alert;

@@ -2,11 +2,12 @@
 //! be told to empty the ovens for either. The API and the leader each call an `Observer` several times a second.
 
 use brigade_api::kitchen::status::BackendProblem;
-use brigade_kitchen::{Kitchen, Millis, NodeId};
+use brigade_kitchen::{Millis, NodeId, Rules};
 use brigade_net::clock::boottime_ms;
 use brigade_replica::{RaftNode, Sideline, Stall};
 
 use super::{Control, Evidence, nodes};
+use crate::upgrade_record::is_managed;
 
 /// Minimum duration of an outage before staff are told to empty the ovens.
 const OUTAGE_MS_MIN: Millis = 3_000;
@@ -140,14 +141,17 @@ impl Observer {
 }
 
 /// Returns the members that support only older rules than this node, or that have not reported which rules they support. Returns none if
-/// the kitchen already uses this node's newest rules.
+/// the kitchen already uses the newest rules, or keeps older ones on purpose.
 fn list_outdated_members(node: &RaftNode) -> Vec<NodeId> {
-    let newest = node.options().rules_max;
-    if node.with_kitchen(Kitchen::rules) >= newest {
+    if node.with_kitchen(|kitchen| kitchen.rules() >= Rules::NEWEST || is_managed(kitchen)) {
         return Vec::new();
     }
     let heard = node.watch_rules().borrow().clone();
-    node.peers().into_keys().filter(|member| heard.get(member).is_none_or(|rules| *rules < newest)).collect()
+    let is_outdated = |member: &NodeId| heard.get(member).is_none_or(|rules| *rules < Rules::NEWEST);
+    let outdated: Vec<NodeId> = node.peers().into_keys().filter(is_outdated).collect();
+    // Only `rules_max` keeps a node of this release on older rules.
+    let is_postponed = outdated.iter().any(|member| node.find_release(*member) == node.find_release(node.node_id()));
+    if is_postponed { Vec::new() } else { outdated }
 }
 
 /// The time since which a condition has held without interruption, in milliseconds (CLOCK_BOOTTIME).

@@ -154,6 +154,8 @@ problems! {
     StorageLow = 507 "storage-low" "Disk nearly full",
     /// This replica can't read its database.
     Storage = 503 "storage" "Database unavailable",
+    /// A restart or the end of an upgrade is not safe yet. `detail` says what it waits for.
+    UpgradeWaits = 409 "upgrade-waits" "Upgrade must wait",
 }
 
 impl Problem {

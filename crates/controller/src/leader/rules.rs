@@ -1,4 +1,4 @@
-//! Raises the rules version as soon as all members support a newer one.
+//! Raises the rules version once all members support a newer one, and `upkeep::upgrade` allows it.
 //!
 //! A member blocks the upgrade until it has reported its version to this process. A member that is down also blocks the upgrade if it last
 //! ran an older release. This ensures that the member can still rejoin later. If the member is permanently gone, an operator must remove it
@@ -19,6 +19,7 @@ use brigade_replica::RaftNode;
 
 use super::initial_setup;
 use super::tenure::Shared;
+use crate::upgrade_record::is_managed;
 
 /// Delay before retrying a failed proposal.
 const RETRY: Duration = Duration::from_secs(1);
@@ -80,21 +81,29 @@ pub async fn run(shared: Arc<Shared>) {
 /// Raises the rules version at the start of a tenure, if it can be raised at once. Returns None if the entry was not confirmed.
 pub(super) async fn raise_at_start(shared: &Shared) -> Option<()> {
     let (members, heard) = (shared.node.peers(), shared.node.watch_rules().borrow().clone());
-    if let Some(to) = shared.node.with_kitchen(|kitchen| due_at_start(kitchen, members.into_keys(), &heard)) {
+    // A new kitchen has no way back to lose, and a restored one has its backup.
+    let is_free = shared.node.with_kitchen(|kitchen| is_founding(kitchen) && !is_managed(kitchen));
+    let due = shared.node.with_kitchen(|kitchen| due_at_start(kitchen, members.into_keys(), &heard));
+    if let Some(to) = due.filter(|to| is_free || is_allowed(shared, *to)) {
         shared.propose(Command::RaiseRules { to }).await?;
         info!("The kitchen now uses rules version {to}");
     }
     Some(())
 }
 
-/// Raises the rules version as soon as all members support a newer one. Returns false if this replica stops.
+fn is_allowed(shared: &Shared, to: Rules) -> bool {
+    shared.status.borrow().allowed_rules.is_none_or(|allowed| to <= allowed)
+}
+
+/// Raises the rules version as soon as that is possible and allowed. Returns false if this replica stops.
 async fn raise_version(shared: &Shared) -> bool {
     let mut heard = shared.node.watch_rules();
     let mut standing = shared.node.watch_status();
+    let mut own = shared.status.subscribe();
     loop {
         let said = heard.borrow_and_update().clone();
         let current = shared.node.with_kitchen(Kitchen::rules);
-        if let Some(to) = due(current, shared.node.peers().into_keys(), &said) {
+        if let Some(to) = due(current, shared.node.peers().into_keys(), &said).filter(|to| is_allowed(shared, *to)) {
             match shared.propose(Command::RaiseRules { to }).await {
                 Some(_) => {
                     info!("The kitchen now uses rules version {to}, which all replicas support");
@@ -104,10 +113,11 @@ async fn raise_version(shared: &Shared) -> bool {
             }
             continue;
         }
-        // Wait until the membership changes (which updates the status) or a restarted replica reports its newest supported rules version.
+        // Wait for a change of the membership, of a replica's newest rules version, or of the permission.
         let changed = tokio::select! {
             changed = heard.changed() => changed,
             changed = standing.changed() => changed,
+            changed = own.changed() => changed,
         };
         if changed.is_err() {
             return false;

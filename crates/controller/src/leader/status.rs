@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use brigade_kitchen::{DeviceId, Epoch, NodeId};
+use brigade_kitchen::{DeviceId, Epoch, NodeId, Rules};
 use brigade_net::clock::boottime_ms;
 use brigade_protocol::recall::Recall;
 
@@ -49,6 +49,10 @@ pub struct Status {
     pub copied_wall: Option<u64>,
     /// The lasting problems and the nodes, for the report to the backend. A change notifies no receiver.
     pub health: Option<brigade_protocol::health::KitchenHealth>,
+    /// The rules up to which the leader may switch (`upkeep::upgrade`). None for a leader that is not part of a whole node.
+    pub allowed_rules: Option<Rules>,
+    /// The rules to which an admin or head office has told this node to switch.
+    pub decided_rules: Option<Rules>,
     /// Nodes that run on two machines at once.
     pub cloned_nodes: Vec<NodeId>,
     /// The public keys that each paired device has last reported to this node, joined by commas.

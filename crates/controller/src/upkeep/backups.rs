@@ -1,27 +1,43 @@
 //! Gives `brigade_net::backups` the data of a replica. Every node with `[backup]` in its configuration takes its own backups.
 
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 use serde_json::json;
 use tokio::sync::watch;
 
-use brigade_kitchen::Kitchen;
+use brigade_kitchen::{Kitchen, Rules};
 use brigade_net::backups::{Contents, Plan, Room, Source, Status};
 use brigade_replica::RaftNode;
 use brigade_replica::backup::{CopyFile, read_index, read_state, verify};
 
+use crate::config::Config;
 use crate::config::backups::Options;
 
 /// Runs until this future is dropped. A new value in `request` causes a backup.
 pub(crate) async fn run(node: RaftNode, options: &Options, request: Arc<AtomicU64>, status: &watch::Sender<Status>) {
+    plan_backups(&node, options).run(Replica { node, request }, status).await;
+}
+
+/// Takes a backup that is never deleted. A node without a working `backup.dir` keeps it in its data directory.
+pub(super) async fn keep_backup(node: RaftNode, config: &Config, rules: Rules) -> io::Result<PathBuf> {
+    let beside_data = Options { dir: config.data_dir.clone(), every_h: 0, keep: 0, copy_command: None };
+    let plans = [config.backup.as_ref().unwrap_or(&beside_data), &beside_data].map(|it| plan_backups(&node, it));
+    let write = move |plan: Plan| {
+        plan.keep_backup(Replica { node: node.clone(), request: Arc::default() }, &format!("-rules{rules}"))
+    };
+    let [usual, fallback] = plans;
+    tokio::task::spawn_blocking(move || write(usual).or_else(|_| write(fallback))).await?
+}
+
+fn plan_backups(node: &RaftNode, options: &Options) -> Plan {
     let copies = options.locate(&node.options().cluster, node.node_id());
     let mut plan = Plan::new(copies, node.options().data_dir.clone(), options.every_h, options.keep);
     plan.free_min_bytes = node.options().free_min_bytes;
     plan.copy_command.clone_from(&options.copy_command);
-    plan.run(Replica { node, request }, status).await;
+    plan
 }
 
 /// Returns the parts of a kitchen that are too laborious or too dangerous to lose for a day.

@@ -1,4 +1,4 @@
-//! The safeguards that are needed on one day a year: backups, the settings for a new node, and the test of alerts.
+//! The safeguards that are needed on one day a year: backups, the settings for a new node, upgrades, and the test of alerts.
 //!
 //! Each node asks the others for a report on the peer port, so that any of them can say what is wrong in the whole kitchen. The reports
 //! must never influence the cooking.
@@ -6,6 +6,7 @@
 pub(crate) mod alerts;
 pub(crate) mod backups;
 mod problems;
+pub(crate) mod upgrade;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,7 +23,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 use brigade_kitchen::enrolment::{EnrolmentChange, NodeSettings};
-use brigade_kitchen::{Command, Kitchen, NodeId};
+use brigade_kitchen::{Command, Kitchen, NodeId, Rules};
 use brigade_net::backups::{Backup, Status as BackupStatus};
 use brigade_net::clock::{boottime_ms, wall_ms};
 use brigade_net::tls::{Dialer, PeerHttp};
@@ -30,6 +31,7 @@ use brigade_replica::{RaftNode, Sideline};
 use brigade_web::webhook::Sender;
 
 use crate::config::Config;
+use crate::config::shared::select_inherited;
 use crate::leader::Status;
 
 const REPORT_PATH: &str = "/upkeep";
@@ -55,6 +57,7 @@ pub(crate) struct Upkeep {
     request: Arc<AtomicU64>,
     /// The last report of each other node, with its time (CLOCK_BOOTTIME). The copy of a node that has gone still counts.
     heard: Mutex<BTreeMap<NodeId, (Report, u64)>>,
+    upgrade: upgrade::State,
 }
 
 /// A node's report to the others.
@@ -68,6 +71,7 @@ pub(crate) struct Report {
     pub settings: NodeSettings,
     /// The result of the last exchange with the main backend, if the node is in charge and has tried one.
     pub backend: Option<Result<(), String>>,
+    pub upgrade: upgrade::Report,
 }
 
 /// A member, as far as this node knows it.
@@ -87,7 +91,9 @@ impl Upkeep {
         dialer: Dialer,
         status: Arc<watch::Sender<Status>>,
     ) -> Arc<Self> {
+        status.send_modify(|status| status.allowed_rules = Some(Rules::FIRST));
         Arc::new(Self {
+            upgrade: upgrade::State::load(&config.data_dir),
             settings: config.list_shared_settings(),
             http: PeerHttp::new(&dialer),
             node,
@@ -103,7 +109,7 @@ impl Upkeep {
 
     /// Returns the routes on the peer port.
     pub fn route(self: &Arc<Self>) -> Router {
-        let [reporting, copying, requesting, testing] = [(); 4].map(|()| self.clone());
+        let [reporting, copying, requesting, testing, granting] = [(); 5].map(|()| self.clone());
         Router::new()
             .route(REPORT_PATH, get(async move || Json(reporting.write_report())))
             .route(COPY_PATH, get(async move || Json(copying.backups.borrow().copy.as_ref().map(|copy| copy.wall))))
@@ -111,6 +117,7 @@ impl Upkeep {
                 BACKUP_PATH,
                 post(async move |Json(number): Json<u64>| Json(requesting.request.fetch_max(number, Relaxed))),
             )
+            .route(upgrade::TURN_PATH, post(async move |Json(request)| Json(granting.grant_turn(request).await)))
             .route(TEST_PATH, post(async move || Json(alerts::test_here(&testing.node, &testing.sender).await)))
     }
 
@@ -122,13 +129,21 @@ impl Upkeep {
             }
         };
         let asking = async {
-            while self.config.backup.is_some() || self.config.enrolment.is_some() {
+            loop {
                 self.collect_reports().await;
                 self.record_settings().await;
+                self.follow_turn().await;
                 tokio::time::sleep(ASK_EVERY).await;
             }
         };
-        tokio::join!(backing_up, asking);
+        // The reports must go on during the backup before a switch.
+        let switching = async {
+            loop {
+                tokio::time::sleep(ASK_EVERY).await;
+                self.follow_switch().await;
+            }
+        };
+        tokio::join!(backing_up, asking, switching);
     }
 
     fn write_report(&self) -> Report {
@@ -142,6 +157,7 @@ impl Upkeep {
                 .is_some_and(|newest| self.is_overdue(newest)),
             backups,
             settings: self.settings.clone(),
+            upgrade: self.upgrade.write_report(),
             backend: tried.map(|backend| backend.error.clone().map_or(Ok(()), Err)),
         }
     }
@@ -230,7 +246,7 @@ impl Upkeep {
         settings.extend(
             self.node.with_kitchen(|k| k.enrolment().settings().map(|all| all.kitchen.clone())).unwrap_or_default(),
         );
-        settings
+        select_inherited(settings, self.node.with_kitchen(Kitchen::rules))
     }
 
     /// Asks every node for a backup, and returns the request's number.

@@ -1,4 +1,4 @@
-//! Lists what is wrong with backups, disks and receivers. These problems don't affect the cooking yet, so they stay out of the headline,
+//! Lists what is wrong with backups, disks, receivers and upgrades. These problems don't affect the cooking yet, so they stay out of the headline,
 //! where they would hide a new warning for days.
 
 use brigade_kitchen::Kitchen;
@@ -19,6 +19,7 @@ impl Upkeep {
             problems.push(Message::new("upkeep.copy_old"));
         }
         problems.extend(self.node.with_kitchen(list_failing_receivers));
+        problems.extend(self.list_upgrade_problems(&members));
         problems
     }
 }

@@ -14,7 +14,7 @@ use crate::backup_copies::Copies;
 /// The extension that a backup has until it is complete.
 pub(super) const UNFINISHED: &str = "part";
 /// Follows the time in the name of a backup that was not due by the interval.
-const CHANGE: &str = "-change";
+pub(super) const CHANGE: &str = "-change";
 /// The length of a time such as `20260728T123456Z`.
 const TIME_LENGTH: usize = 16;
 
@@ -95,13 +95,12 @@ pub fn parse_time(text: &str) -> Option<u64> {
 }
 
 /// The names sort by time, as in `main-street-node2-20260728T123456Z.backup`.
-pub(super) fn locate_backup(copies: &Copies, wall: u64, occasion: Occasion) -> PathBuf {
+pub(super) fn locate_backup(copies: &Copies, wall: u64, label: &str) -> PathBuf {
     let time = OffsetDateTime::from_unix_timestamp((wall / 1_000) as i64).unwrap_or(OffsetDateTime::UNIX_EPOCH);
     let day = format!("{:04}{:02}{:02}", time.year(), u8::from(time.month()), time.day());
     let (hour, minute, second) = time.to_hms();
     let [prefix, suffix] = copies.affixes();
-    let mark = if occasion == Occasion::Change { CHANGE } else { "" };
-    copies.dir().join(format!("{prefix}{day}T{hour:02}{minute:02}{second:02}Z{mark}{suffix}"))
+    copies.dir().join(format!("{prefix}{day}T{hour:02}{minute:02}{second:02}Z{label}{suffix}"))
 }
 
 /// Times in the future are ignored, because either they or `wall` are wrong.

@@ -25,7 +25,7 @@ use crate::backup_copies::Copies;
 use crate::clock::{boottime_ms, wall_ms};
 use crate::files;
 
-use directory::{Entry, Occasion};
+use directory::Entry;
 use status::Memory;
 
 pub use directory::{parse_time, remove_unfinished};
@@ -73,6 +73,15 @@ pub struct Plan {
 impl Plan {
     pub fn new(copies: Copies, data_dir: PathBuf, every_h: u64, keep: usize) -> Self {
         Self { copies, data_dir, every_ms: every_h * 3_600_000, keep, free_min_bytes: 256 << 20, copy_command: None }
+    }
+
+    /// Takes one backup that is copied like the others, but never deleted. `label` ends its name. Blocks until it is verified.
+    pub fn keep_backup(self, source: impl Source, label: &str) -> io::Result<PathBuf> {
+        let wall = wall_ms();
+        let path = directory::locate_backup(&self.copies, wall, label);
+        let mut schedule = Schedule::new(self, source);
+        mounts::prepare_directory(schedule.plan.copies.dir(), &schedule.plan.data_dir, &mut schedule.memory.place)?;
+        schedule.take_backup(&path, wall, Vec::new()).map(|_| path)
     }
 
     /// Takes and copies backups until this future is dropped.
@@ -161,8 +170,7 @@ impl<S: Source> Schedule<S> {
         if !is_requested && (now < self.retry_at || !(is_due || has_changed || self.failure.is_some())) {
             return Ok(());
         }
-        let occasion = if is_due { Occasion::Interval } else { Occasion::Change };
-        let path = directory::locate_backup(&self.plan.copies, wall, occasion);
+        let path = directory::locate_backup(&self.plan.copies, wall, if is_due { "" } else { directory::CHANGE });
         // Names have whole seconds, and a copy must never change under its name.
         if backups.iter().any(|backup| backup.path == path && backup.wall / 1_000 == wall / 1_000) {
             return Ok(());

@@ -195,7 +195,14 @@ pub const RULES: [Rule; 109] = [
     ("GET", "/v1/alerts/receivers", ADMIN_ONLY),
 ];
 
-const LATER_RULES: &[Rule] = &[("POST", "/v1/incidents/{id}/claim", OPERATE), ("GET", "/v1/problems", READ_KITCHEN)];
+const LATER_RULES: &[Rule] = &[
+    ("POST", "/v1/incidents/{id}/claim", OPERATE),
+    ("GET", "/v1/problems", READ_KITCHEN),
+    ("GET", "/v1/upgrade", ADMIN_ONLY),
+    ("PUT", "/v1/upgrade/restarts", ADMIN_ONLY),
+    ("POST", "/v1/upgrade/turn", ADMIN_ONLY),
+    ("POST", "/v1/upgrade/finish", ADMIN_ONLY),
+];
 
 /// Returns the rule of every route.
 pub fn list_rules() -> impl Iterator<Item = &'static Rule> {

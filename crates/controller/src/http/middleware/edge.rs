@@ -42,7 +42,7 @@ pub async fn edge(State(api): State<Api>, request: Request, next: Next) -> Respo
     } else {
         timeout(REQUEST_TIMEOUT, origin::check_origin(&api, request, next))
             .await
-            .unwrap_or_else(|_| too_slow(&method).into_response())
+            .unwrap_or_else(|_| too_slow(&method, &route).into_response())
     };
     if response.extensions().get::<Caller>().and_then(Caller::role).is_some() {
         label(&api, index, &mut response);
@@ -51,8 +51,8 @@ pub async fn edge(State(api): State<Api>, request: Request, next: Next) -> Respo
     response
 }
 
-fn too_slow(method: &Method) -> Problem {
-    if method.is_safe() {
+fn too_slow(method: &Method, route: &str) -> Problem {
+    if method.is_safe() || route.ends_with("previews") {
         return Problem::new(
             Kind::TimeLimit,
             "this replica did not respond in time: try again, or use another replica",

@@ -24,7 +24,7 @@ use super::failover::{Repeatable, wait_until_hopeless};
 use crate::http::answer::{LEADER_WAIT, RETRY_PAUSE};
 use crate::http::paths;
 use crate::http::problems::{Kind, NOT_APPLIED_HEADER, Problem};
-use crate::http::state::Api;
+use crate::http::state::{Api, LARGE_BODIES_MAX};
 
 /// Maximum size of a request body, in bytes.
 pub const BODY_BYTES_MAX: usize = 1 << 20;
@@ -34,6 +34,9 @@ const MENU_UPLOADS: [&str; 3] = ["/v1/menu/document", "/v1/menu/previews", "/v1/
 /// Maximum size of a body that can be read without a permit, in bytes. Larger bodies must wait for one of `LARGE_BODIES_MAX` permits.
 /// Without this limit, a thousand clients that never finish sending their bodies could take up a gigabyte of memory.
 const SMALL_BODY_BYTES: usize = 64 << 10;
+
+/// A large menu takes more than half of the permits. It can need 200 MB until it is answered, so two would not fit into a small node.
+const MENU_PERMITS: u32 = LARGE_BODIES_MAX as u32 / 2 + 1;
 
 /// Maximum time that a large body waits for a permit.
 const LARGE_BODY_WAIT: Duration = Duration::from_secs(5);
@@ -178,8 +181,8 @@ async fn relay_response(answer: reqwest::Response) -> Result<Response, Problem> 
 
 /// Reads the body. For a large body, also returns a permit, which must be held as long as the body is in memory.
 async fn read_body(api: &Api, parts: &Parts, body: Body) -> Result<(Bytes, Option<OwnedSemaphorePermit>), Problem> {
-    let bytes_max =
-        if MENU_UPLOADS.contains(&parts.uri.path()) { brigade_menu::FILE_BYTES_MAX } else { BODY_BYTES_MAX };
+    let is_menu = MENU_UPLOADS.contains(&parts.uri.path());
+    let bytes_max = if is_menu { brigade_menu::FILE_BYTES_MAX } else { BODY_BYTES_MAX };
     let declared =
         parts.headers.get(CONTENT_LENGTH).and_then(|v| v.to_str().ok()).and_then(|v| v.parse::<usize>().ok());
     let (declared, mut chunks) = (declared.unwrap_or(0), body.into_data_stream());
@@ -195,7 +198,7 @@ async fn read_body(api: &Api, parts: &Parts, body: Body) -> Result<(Bytes, Optio
             return Err(Problem::new(Kind::TooLarge, detail).with("bytes_max", bytes_max));
         }
         if permit.is_none() && bytes.len() + chunk.len() > SMALL_BODY_BYTES {
-            permit = Some(acquire_large_body_permit(api).await?);
+            permit = Some(acquire_large_body_permit(api, if is_menu { MENU_PERMITS } else { 1 }).await?);
         }
         bytes.extend_from_slice(&chunk);
     }
@@ -204,8 +207,8 @@ async fn read_body(api: &Api, parts: &Parts, body: Body) -> Result<(Bytes, Optio
 
 /// Acquires a permit for a large body. Gives up well before the request times out, so that the client can still be told that nothing was
 /// written.
-async fn acquire_large_body_permit(api: &Api) -> Result<OwnedSemaphorePermit, Problem> {
-    let permit = timeout(LARGE_BODY_WAIT, api.0.large_bodies.clone().acquire_owned()).await;
+async fn acquire_large_body_permit(api: &Api, count: u32) -> Result<OwnedSemaphorePermit, Problem> {
+    let permit = timeout(LARGE_BODY_WAIT, api.0.large_bodies.clone().acquire_many_owned(count)).await;
     let full =
         || Problem::new(Kind::TimeLimit, "too many large requests are in progress: try again, or send a smaller one");
     Ok(permit.map_err(|_| full().not_applied())?.expect("the semaphore is never closed"))

@@ -125,7 +125,11 @@ pub async fn answer(
         return Err(Problem::new(Kind::Invalid, detail));
     }
     let (epoch, recall) = (api.node().with_kitchen(brigade_kitchen::Kitchen::epoch), answer.recall);
+    let ordered_rules = answer.ordered_rules;
     follow_envelope(api.node(), epoch, change_limits(&api)?, &requester.context_from_headers()?, answer).await?;
-    api.0.status.send_modify(|status| contact::note_answer(status, recall));
+    api.0.status.send_modify(|status| {
+        contact::note_answer(status, recall);
+        contact::note_order(status, ordered_rules);
+    });
     Ok(StatusCode::NO_CONTENT)
 }

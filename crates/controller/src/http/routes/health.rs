@@ -124,7 +124,7 @@ fn warnings(api: &Api, replica: &ReplicaFacts) -> Vec<String> {
 fn describe_outdated_member(api: &Api, member: u64) -> String {
     let (current, newest) = (api.node().with_kitchen(Kitchen::rules), api.node().options().rules_max);
     let cause = match api.node().watch_rules().borrow().get(&member) {
-        Some(rules) => format!("supports only version {rules}. Upgrade it, or remove its rules_max"),
+        Some(rules) => format!("supports only version {rules}. Upgrade it"),
         None => "has not reported its version. Start it, or remove it from the cluster".to_owned(),
     };
     format!("the kitchen uses rules version {current} instead of {newest}, because node {member} {cause}")

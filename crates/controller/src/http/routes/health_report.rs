@@ -53,6 +53,7 @@ fn describe_upkeep(summary: Message) -> KitchenProblem {
 
 fn describe_health(api: &Api, replica: &ReplicaFacts, problems: Option<Vec<KitchenProblem>>) -> KitchenHealth {
     let (down, leader) = (replica.list_down_nodes(), api.find_live_leader());
+    let members = api.0.upkeep.as_ref().map(|upkeep| upkeep.list_members()).unwrap_or_default();
     let describe_node = |id: NodeId| {
         let state = match api.node().sideline_of(id) {
             _ if down.contains(&id) => "down",
@@ -64,6 +65,8 @@ fn describe_health(api: &Api, replica: &ReplicaFacts, problems: Option<Vec<Kitch
         node.node = id;
         node.state = state.to_owned();
         node.version = api.node().find_release(id);
+        let report = members.iter().find(|member| member.node == id).map(|member| &member.report.upgrade);
+        node.installed = report.and_then(|report| report.installed.as_ref()?.release.clone());
         node
     };
     let copy = api.0.upkeep.as_ref().and_then(|upkeep| upkeep.find_newest_copy());
@@ -71,5 +74,6 @@ fn describe_health(api: &Api, replica: &ReplicaFacts, problems: Option<Vec<Kitch
     health.problems = problems;
     health.nodes = api.node().peers().into_keys().map(describe_node).collect();
     health.copied_at = copy.map(|copy| brigade_web::rfc3339(copy.wall));
+    health.finishable_rules = api.0.upkeep.as_ref().and_then(|upkeep| Some(upkeep.find_orderable_rules()?.0));
     health
 }

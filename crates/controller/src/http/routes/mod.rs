@@ -48,6 +48,7 @@ mod recipes;
 mod report;
 mod timeline;
 mod tokens;
+mod upgrade;
 mod upkeep;
 mod webhooks;
 
@@ -180,6 +181,10 @@ fn operator_routes() -> OpenApiRouter<Api> {
         .routes(routes!(cluster::replace))
         .routes(routes!(cluster::maintenance))
         .routes(routes!(address::set))
+        .routes(routes!(upgrade::show))
+        .routes(routes!(upgrade::set_restarts))
+        .routes(routes!(upgrade::take_turn))
+        .routes(routes!(upgrade::finish))
 }
 
 async fn unknown_route() -> Problem {

@@ -6,6 +6,7 @@ use axum::extract::State;
 use brigade_api::kitchen::upkeep::{BackupRequestView, BackupsView, NodeUpkeepView, TargetView};
 use brigade_net::clock::wall_ms;
 
+use crate::config::shared::mask_secret_files;
 use crate::http::access::{Caller, Who};
 use crate::http::answer::Answer;
 use crate::http::state::{Api, peers};
@@ -70,7 +71,7 @@ fn describe_member(Member { node, is_witness, is_responding, report }: Member) -
     view.node = node;
     view.witness = is_witness;
     view.responds = is_responding;
-    view.settings = report.settings;
+    view.settings = mask_secret_files(report.settings);
     view.reaches_backend = report.backend == Some(Ok(()));
     view.backend_failure = report.backend.and_then(Result::err);
     if let Some(backups) = report.backups {

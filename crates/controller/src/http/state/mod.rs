@@ -110,7 +110,7 @@ pub const CONNECTIONS_MAX: usize = 4_096;
 const BACKUPS_MAX: usize = 1;
 
 /// Maximum number of large request bodies that are held in memory at the same time.
-const LARGE_BODIES_MAX: usize = 32;
+pub(super) const LARGE_BODIES_MAX: usize = 32;
 
 impl Api {
     /// Creates the state, and starts to observe the replica.

@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use brigade_kitchen::Millis;
+use brigade_kitchen::{Millis, Rules};
 use brigade_net::clock::boottime_ms;
 use brigade_net::task::pause;
 use brigade_net::tls::{Dialer, PeerHttp};
@@ -58,6 +58,12 @@ pub async fn follow(
 pub fn note_answer(status: &mut Status, recall: Option<Recall>) {
     note_exchange(status);
     status.backend.get_or_insert_default().recall = recall;
+}
+
+/// Takes head office's order to finish an upgrade, if the kitchen has offered to finish exactly that one.
+pub(crate) fn note_order(status: &mut Status, ordered_rules: Option<u32>) {
+    let offered = status.health.as_ref().and_then(|health| health.finishable_rules);
+    status.decided_rules = ordered_rules.filter(|_| ordered_rules == offered).map(Rules).or(status.decided_rules);
 }
 
 fn note_exchange(status: &mut Status) {

@@ -203,7 +203,10 @@ fn update_backend_status(
         let error = answer.as_ref().err().map(ToString::to_string);
         status.backend = Some(BackendStatus { url: client.url().to_owned(), error, ..before });
         match answer {
-            Ok(answer) => contact::note_answer(status, answer.recall),
+            Ok(answer) => {
+                contact::note_answer(status, answer.recall);
+                contact::note_order(status, answer.ordered_rules);
+            }
             Err(error) if error.is_rejection() => status.backend_problem = Some(BackendProblem::Rejected),
             // A single failure is not reported. If a problem is already reported, it becomes `Silent`.
             Err(_) => status.backend_problem = status.backend_problem.and(Some(BackendProblem::Silent)),

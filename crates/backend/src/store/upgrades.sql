@@ -1,0 +1,2 @@
+-- The rules version to which head office has ordered the kitchen to switch. 0 once the kitchen has done so.
+ALTER TABLE kitchens ADD COLUMN ordered_rules BIGINT NOT NULL DEFAULT 0;

@@ -1,0 +1,151 @@
+//! Upgrades a kitchen whose package has been replaced. Brigade distributes no programs: it only decides when a restart is safe.
+//!
+//! A node notices its new program (`installed`), and asks the leader for its turn (`turns`). The turn is in the replicated state
+//! (`upgrade_record`). Once all nodes run the new release, the kitchen can switch to its rules (`switch`).
+
+mod installed;
+mod switch;
+mod turns;
+
+use std::collections::BTreeMap;
+
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+
+use brigade_api::kitchen::upgrade::{NodeUpgradeView, UpgradeView};
+use brigade_kitchen::{Kitchen, Millis, NodeId, Rules};
+use brigade_web::Message;
+
+use super::{Member, Upkeep};
+use crate::upgrade_record::{Record, is_managed};
+
+pub(crate) use installed::Watcher;
+pub(crate) use turns::{TURN_PATH, TurnRequest};
+
+/// A node that has had its turn for this long has not returned. It needs 20 s to count as steady.
+const RETURN_MS: Millis = 60_000;
+/// A program that has waited for this long has missed a night.
+const OVERDUE_MS: Millis = 36 * 3_600_000;
+/// The oldest rules version whose protections a reminder names.
+const FIRST_DESCRIBED: u32 = 9;
+
+/// Why a step of an upgrade can't be taken now. The text says what it waits for.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[error("{0}")]
+pub(crate) struct Obstacle(pub String);
+
+/// A node's part in an upgrade.
+pub(super) struct State {
+    report: Mutex<Report>,
+    /// Held while the leader reads, judges and changes the record.
+    changing: tokio::sync::Mutex<()>,
+    /// On the leader: the process of each healthy member, and since when it has been healthy (CLOCK_BOOTTIME).
+    healthy: Mutex<BTreeMap<NodeId, (Option<u64>, Millis)>>,
+    switch: Mutex<switch::Progress>,
+}
+
+/// The part of a node's report that concerns upgrades.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Report {
+    /// A random number that changes with each start. None for a release before 0.6.0.
+    process: Option<u64>,
+    pub installed: Option<Installed>,
+    /// The `rules_max` of each node that has postponed the switch, including former members.
+    postponed: BTreeMap<NodeId, Rules>,
+    /// Why the backup before the switch has failed.
+    backup_failure: Option<String>,
+}
+
+/// A program that waits to be started.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Installed {
+    /// None until the program has said it.
+    pub release: Option<String>,
+    waits_for: String,
+    /// True if it has failed its check.
+    is_refused: bool,
+    waited_ms: Millis,
+}
+
+impl State {
+    pub fn load(data_dir: &std::path::Path) -> Self {
+        let postponed = switch::read_postponements(data_dir);
+        Self {
+            report: Mutex::new(Report { process: Some(rand::random()), postponed, ..Report::default() }),
+            changing: tokio::sync::Mutex::default(),
+            healthy: Mutex::default(),
+            switch: Mutex::default(),
+        }
+    }
+
+    pub fn write_report(&self) -> Report {
+        self.report.lock().clone()
+    }
+}
+
+impl Upkeep {
+    pub fn describe_upgrade(&self) -> UpgradeView {
+        let describe_node = |Member { node, report, .. }: Member| {
+            let mut view = NodeUpgradeView::default();
+            view.node = node;
+            view.version = self.node.find_release(node);
+            if let Some(installed) = report.upgrade.installed {
+                view.installed = installed.release;
+                view.waits_for = Some(installed.waits_for);
+            }
+            view
+        };
+        let record = self.node.with_kitchen(Record::read);
+        let mut view = UpgradeView::default();
+        view.restarts = record.restarts;
+        view.rules = self.node.with_kitchen(Kitchen::rules).0;
+        view.newest_rules = Rules::NEWEST.0;
+        view.turn = record.turn.map(|turn| turn.node);
+        view.finish_waits_for = self.find_finishable_rules().err().map(|obstacle| obstacle.0);
+        view.kept_backup = self.upgrade.switch.lock().kept_backup.as_ref().map(|path| path.display().to_string());
+        view.nodes = self.list_members().into_iter().map(describe_node).collect();
+        view
+    }
+
+    pub(super) fn list_upgrade_problems(&self, members: &[Member]) -> Vec<Message> {
+        let turn = self.node.with_kitchen(Record::read).turn;
+        let overdue = turn.filter(|turn| turn.release.is_some() && self.node.now() > turn.since + RETURN_MS);
+        let list_own = |Member { node, is_responding, report, .. }: &Member| {
+            let Report { process, installed, backup_failure, .. } = &report.upgrade;
+            let has_left = |turn: &record::Turn| turn.node == *node && !(*is_responding && turn.process == *process);
+            let problems = [
+                (overdue.as_ref().is_some_and(has_left), "upgrade.no_return"),
+                (installed.as_ref().is_some_and(|it| it.is_refused), "upgrade.refused"),
+                (installed.as_ref().is_some_and(|it| !it.is_refused && it.waited_ms > OVERDUE_MS), "upgrade.overdue"),
+                (backup_failure.is_some(), "upgrade.no_backup"),
+            ];
+            problems.map(|(holds, key)| holds.then(|| Message::new(key).with("node", node)))
+        };
+        members.iter().flat_map(list_own).flatten().chain(self.list_reminders()).collect()
+    }
+
+    /// Returns one reminder for each rules version that waits on purpose.
+    fn list_reminders(&self) -> impl Iterator<Item = Message> {
+        let is_deliberate = self.node.with_kitchen(is_managed) || !self.upgrade.report.lock().postponed.is_empty();
+        let first = FIRST_DESCRIBED.max(self.node.with_kitchen(Kitchen::rules).0 + 1);
+        (first..=Rules::NEWEST.0).filter(move |_| is_deliberate).map(describe_waiting_rules)
+    }
+}
+
+fn describe_waiting_rules(version: u32) -> Message {
+    Message::new(&format!("unfinished.rules_{version}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_recent_rules_version_names_its_protections() {
+        for reminder in (FIRST_DESCRIBED..=Rules::NEWEST.0).map(describe_waiting_rules) {
+            assert_ne!(reminder.to_english(), reminder.key, "add this text to assets/text");
+        }
+    }
+}

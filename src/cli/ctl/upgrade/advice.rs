@@ -1,0 +1,84 @@
+//! Tells an operator which node to upgrade next, and whether it may be restarted now. Followers go first, so that leadership changes once.
+
+use brigade_api::kitchen::cluster::{ClusterView, MemberView};
+
+/// A member that lacks more log entries than this has not caught up.
+const LAG_MAX: u64 = 100;
+
+/// Returns the advice. `own` is the release of `ctl` itself, which is newer than the nodes' once the package has been installed.
+pub fn advise(cluster: &ClusterView, own: &str) -> String {
+    if Some(cluster.seen_by) != cluster.leader {
+        return "unknown: only the leader knows whether a restart is safe".to_owned();
+    }
+    let releases = cluster.members.iter().filter_map(|member| member.version.as_deref());
+    let newest = releases.chain([own]).max_by_key(|release| parse_release(release)).unwrap_or(own);
+    let is_outdated =
+        |member: &&MemberView| find_release(cluster, member).map(parse_release) < Some(parse_release(newest));
+    let rank = |member: &&MemberView| (Some(member.node) == cluster.leader, member.node);
+    match (cluster.members.iter().filter(is_outdated).min_by_key(rank), cluster.members.iter().min_by_key(rank)) {
+        (Some(next), _) => format!("to {newest}: node {} is next, at {}. {}", next.node, next.peer, judge(cluster)),
+        (None, Some(first)) => {
+            format!("all nodes run {newest}. For a newer release, begin with node {}. {}", first.node, judge(cluster))
+        }
+        (None, None) => "unknown: this replica knows no members".to_owned(),
+    }
+}
+
+/// Releases before 0.3.0 report their release only for themselves.
+fn find_release<'a>(cluster: &'a ClusterView, member: &'a MemberView) -> Option<&'a str> {
+    member.version.as_deref().or((member.node == cluster.seen_by).then_some(&cluster.version))
+}
+
+pub(super) fn parse_release(release: &str) -> Vec<u64> {
+    release.split(['.', '-']).map_while(|part| part.parse().ok()).collect()
+}
+
+fn judge(cluster: &ClusterView) -> String {
+    let voters = cluster.members.iter().filter(|member| member.role != "learner").count();
+    let behind = cluster.members.iter().find(|member| member.lag.is_none_or(|lag| lag > LAG_MAX));
+    match (cluster.tolerates, behind) {
+        _ if voters < 3 => "With fewer than three nodes, a restart stops the kitchen for a few seconds".to_owned(),
+        (_, Some(member)) => format!("Wait: node {} has not caught up", member.node),
+        (Some(1..), None) => "It is safe to restart it now".to_owned(),
+        (Some(0) | None, None) => "Wait: another node is down or in maintenance".to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn cluster(releases: [Option<&str>; 3]) -> ClusterView {
+        let member = |(node, release): (u64, Option<&str>)| MemberView {
+            node,
+            role: "follower".to_owned(),
+            sideline: None,
+            api: None,
+            peer: format!("box{node}:7300"),
+            rules: None,
+            version: release.map(str::to_owned),
+            stored: None,
+            lag: Some(0),
+        };
+        let members = (1..).zip(releases).map(member).collect();
+        ClusterView { seen_by: 1, leader: Some(1), tolerates: Some(1), members, ..ClusterView::default() }
+    }
+
+    #[test]
+    fn followers_come_before_the_leader() {
+        let (old, new) = (Some("0.9.0"), Some("0.10.0"));
+        let next = |releases| advise(&cluster(releases), "0.9.0");
+        assert_eq!(next([old, new, None]), "to 0.10.0: node 3 is next, at box3:7300. It is safe to restart it now");
+        assert!(next([old, new, new]).starts_with("to 0.10.0: node 1 is next"));
+        assert!(next([new, new, new]).starts_with("all nodes run 0.10.0. For a newer release, begin with node 2."));
+        assert!(advise(&cluster([old; 3]), "0.10.0").starts_with("to 0.10.0: node 2 is next"));
+    }
+
+    #[test]
+    fn restart_is_unsafe_while_a_node_is_down_or_behind() {
+        let mut view = ClusterView { tolerates: Some(0), ..cluster([None; 3]) };
+        assert!(advise(&view, "0.3.0").ends_with("Wait: another node is down or in maintenance"));
+        view.members[2].lag = Some(LAG_MAX + 1);
+        assert!(advise(&view, "0.3.0").ends_with("Wait: node 3 has not caught up"));
+    }
+}
