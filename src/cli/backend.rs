@@ -138,7 +138,7 @@ enum TokenRole {
     Operator,
 }
 
-/// Runs the backend or a subcommand. Exit codes: 1 for errors that may be transient, 2 for an invalid configuration.
+/// Runs the backend or a subcommand. Exit codes: 1 for errors that may be transient, 2 for an invalid configuration or a newer schema.
 pub async fn run(args: Args) -> ExitCode {
     if matches!(args.command, Some(Command::Init(_)))
         && (args.config.is_some() || args.database.is_some() || args.listen.is_some())
@@ -222,6 +222,10 @@ pub fn raise_open_files() {
 pub(super) async fn serve(options: Options, config: Option<&Path>) -> ExitCode {
     match (serve_until_stopped(options).await, config) {
         (Err(error), Some(config)) if error.is::<identity::Moved>() => super::controller::restart("backend", config),
+        (Err(error), _) if error.downcast_ref().is_some_and(crate::backend::store::Error::is_schema_newer) => {
+            eprintln!("brigade: {}", super::format_error(&error));
+            ExitCode::from(INVALID_CONFIGURATION)
+        }
         (result, _) => super::exit_code(result),
     }
 }

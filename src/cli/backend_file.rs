@@ -37,6 +37,12 @@ pub(super) fn check_files(options: Options) -> anyhow::Result<Options> {
     Ok(options)
 }
 
+/// Checks the values and the files.
+pub(super) fn check_as_start(options: Options) -> anyhow::Result<Options> {
+    let options = check_files(options)?;
+    options.faults().first().map_or(Ok(options), |fault| Err(anyhow::anyhow!("{fault}")))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

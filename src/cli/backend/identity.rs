@@ -9,7 +9,7 @@ use brigade_net::discovery::Group;
 use crate::backend::Options;
 use crate::backend::machine::find_keys;
 use crate::tls::authority::Authority;
-use crate::tls::renewal::{CHECK_INTERVAL, FailureLog, Needs};
+use crate::tls::renewal::{CHECK_INTERVAL, Existing, FailureLog, Needs};
 use crate::tls::{CA, CA_KEY};
 
 /// The backend has stopped, in order to listen at its machine's new address.
@@ -39,6 +39,11 @@ pub(crate) fn check_address(options: &Options) -> anyhow::Result<()> {
     let Some((old, keys)) = find_movable_address(options).zip(find_keys(options)) else { return Ok(()) };
     let explain = |why| anyhow::anyhow!("the backend's address is gone, and {why}: {RECONNECT_ADVICE}");
     find_current(old, keys).map(drop).map_err(explain)
+}
+
+/// Returns true if another CA has issued the backend's certificate. It then need not name the address on which the backend listens.
+pub fn has_foreign_certificate(options: &Options) -> bool {
+    options.tls_cert.as_deref().is_some_and(|path| Existing::read(path).is_ok_and(|it| it.is_foreign()))
 }
 
 /// Renews the backend's certificate if it is due or lacks the current address.

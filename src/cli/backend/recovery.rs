@@ -9,9 +9,10 @@ use tokio::time::{Instant, sleep};
 
 use brigade_net::backups::Status;
 
-use crate::backend::machine::{Machine, RecoveryKey, find_keys};
+use crate::backend::machine::{Machine, RecoveryKey, find_keys, list_files};
 use crate::backend::{Options, backups, store};
 use crate::cli::scratch::create_scratch;
+use crate::cli::setup::backend_restore::rehearse_restore;
 use crate::tls::pinning::format_fingerprint;
 
 /// How long a backup may take. Its copy has a limit of its own.
@@ -64,26 +65,32 @@ pub async fn is_of_other_machine(options: &Options, backup: &Path) -> bool {
 }
 
 pub async fn rehearse(backup: &Path, key: &KeyArgs) -> Result<()> {
-    let machine = match backups::inspect(backup).await?.sealed_machine {
-        Some(_) => Some(key.open_backup(backup).await?.0),
+    let opened = match backups::inspect(backup).await?.sealed_machine {
+        Some(_) => Some(key.open_backup(backup).await?),
         None => None,
     };
     let scratch = create_scratch(backup)?;
-    let database = scratch.path().join("brigade.db");
-    store::restore(&Options { database: format!("sqlite://{}", database.display()), ..Options::default() }, backup)
-        .await?;
+    let keys = opened.as_ref().map(|(machine, _)| describe_machine(machine));
+    let database = match opened {
+        Some(opened) => rehearse_restore(backup, opened, scratch.path()).await?,
+        None => {
+            let database = scratch.path().join("brigade.db");
+            let options = Options { database: format!("sqlite://{}", database.display()), ..Options::default() };
+            store::restore(&options, backup).await?;
+            database
+        }
+    };
     let restored = backups::inspect(&database).await?;
     println!("Restored {} into a scratch directory, and deleted that again.", backup.display());
     println!("kitchens  {}\norders    {}", restored.kitchens, restored.contents.work);
-    match machine {
-        Some(machine) => println!(
-            "address   {}\nCA        {}",
-            machine.options.urls.join(", "),
-            format_fingerprint(&machine.authority)
-        ),
-        None => println!("keys      none, so this backup alone can't replace the machine"),
-    }
+    println!("{}", keys.as_deref().unwrap_or("keys      none, so this backup alone can't replace the machine"));
     Ok(())
+}
+
+fn describe_machine(machine: &Machine) -> String {
+    let files: Vec<String> = list_files(&machine.options).iter().map(|(_, path)| path.display().to_string()).collect();
+    let (address, authority) = (machine.options.urls.join(", "), format_fingerprint(&machine.authority));
+    format!("address   {address}\nCA        {authority}\nfiles     {}", files.join(", "))
 }
 
 /// The running backend does the work, so that the result holds for its user and its sandbox.

@@ -1,6 +1,5 @@
 //! `brigade ctl backup --copy` and `restore --rehearse`, which show whether the kitchen would survive a fire.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
@@ -13,8 +12,11 @@ use brigade_api::kitchen::upkeep::{BackupRequestView, BackupsView, NodeUpkeepVie
 use super::table::pairs;
 use super::time::format_wall;
 use super::{Failure, Out, Session, parse, text};
+use crate::cli::format_error;
 use crate::cli::scratch::create_scratch;
-use crate::raft::{self, backup};
+use crate::cli::setup::init::rehearse_restore;
+use crate::config::shared::select_inherited;
+use crate::raft::backup;
 
 const PATH: &str = "/v1/cluster/backups";
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -67,16 +69,15 @@ fn judge_node(node: &NodeUpkeepView, request: u64) -> Result<String, String> {
     }
 }
 
-/// Runs the real restore, and reads its result back. No replica is started, so nothing reaches the kitchen or a device.
+/// Runs `init --restore` in a scratch directory, and reads its result back. No replica is started, so nothing reaches the kitchen or a device.
 pub(super) fn rehearse(session: &Session, file: &Path, out: Out<'_>) -> Result<(), Failure> {
     let name = backup::verify_checksums(file)?;
     let scratch = create_scratch(file).map_err(|why| Failure::Node(why.to_string()))?;
-    let nowhere = raft::Peer { peer: "127.0.0.1:1".to_owned(), api: "127.0.0.1:1".to_owned() };
-    let options = raft::Options::new(&name, 1, scratch.path().join("data"), BTreeMap::from([(1, nowhere)]));
-    let copy = backup::restore(file, &options, None)?.copy;
-    let kitchen =
-        backup::read_restored_state(&options.data_dir).map_err(|why| Failure::File { path: file.to_owned(), why })?;
+    let copy = backup::verify(file)?;
+    let data_dir = rehearse_restore(&name, file, scratch.path()).map_err(|why| Failure::Node(format_error(&why)))?;
+    let kitchen = backup::read_restored_state(&data_dir).map_err(|why| Failure::File { path: file.to_owned(), why })?;
     let enrolment = kitchen.enrolment();
+    let stored = enrolment.settings().map(|all| all.kitchen.clone()).unwrap_or_default();
     let said = json!({
         "file": file, "kitchen": name, "wall": copy.wall, "index": copy.index,
         "dishes": kitchen.recipes().map(|recipe| recipe.id.as_str()).collect::<Vec<_>>(),
@@ -84,7 +85,7 @@ pub(super) fn rehearse(session: &Session, file: &Path, out: Out<'_>) -> Result<(
         "food_safety_records": copy.food_safety_records, "tokens": kitchen.tokens().count(),
         "webhooks": kitchen.webhooks().values().map(|row| &row.webhook.id).collect::<Vec<_>>(),
         "backend": enrolment.backend().map(|link| link.urls.clone()).unwrap_or_default(),
-        "settings": enrolment.settings().into_iter().flat_map(|all| all.kitchen.keys()).collect::<Vec<_>>(),
+        "settings": select_inherited(stored, kitchen.rules()).into_keys().collect::<Vec<_>>(),
     });
     session.print(out, &said, show_rehearsal)?;
     match kitchen.recipes().next() {

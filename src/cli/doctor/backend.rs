@@ -5,7 +5,7 @@ use std::path::Path;
 use super::network::{Probe, probe_server};
 use super::{Finding, backups, check_unit, keys};
 use crate::backend::Options;
-use crate::cli::backend::identity::{check_address, follow_machine};
+use crate::cli::backend::identity::{check_address, follow_machine, has_foreign_certificate};
 use crate::cli::backend_file;
 use crate::cli::setup::home::Home;
 use crate::tls::{CA, Dialer};
@@ -36,9 +36,7 @@ pub async fn check_backend(home: &Home) -> Vec<Finding> {
 }
 
 fn read_options(path: &Path) -> anyhow::Result<Options> {
-    let options = backend_file::check_files(backend_file::read(Some(path))?)?;
-    options.faults().first().map_or(Ok(()), |fault| Err(anyhow::anyhow!("{fault}")))?;
-    Ok(follow_machine(options))
+    Ok(follow_machine(backend_file::check_as_start(backend_file::read(Some(path))?)?))
 }
 
 async fn check_port(options: &Options) -> Finding {
@@ -56,7 +54,7 @@ async fn check_port(options: &Options) -> Finding {
         Probe::Answers(_) => {
             Finding::fault("backend", format!("it answers at {at}, but is not ready"), "check its log and its database")
         }
-        Probe::Untrusted(why) if ca.is_none() => {
+        Probe::Untrusted(why) if ca.is_none() || has_foreign_certificate(options) => {
             Finding::unchecked("backend", format!("a server listens at {at}, and was not verified: {why}"))
         }
         Probe::Untrusted(why) => Finding::fault(

@@ -44,6 +44,7 @@ pub fn check_node_backups(config: &Config, upkeep: Option<&BackupsView>) -> Vec<
         (written, read.map(|kitchen| format!("{} dishes", kitchen.recipes().count())))
     });
     let mut findings = check_own(&copies, &Status::read(&config.data_dir), newest, options.every_h, COMMAND);
+    findings.extend(upkeep.and_then(|view| check_lasting_backups(config, &options.dir, view)));
     findings.push(match upkeep {
         Some(view) => {
             let work = view.pizzas_since_copy.map(|count| format!("{count} pizzas"));
@@ -56,6 +57,21 @@ pub fn check_node_backups(config: &Config, upkeep: Option<&BackupsView>) -> Vec<
         None => judge_copy_by_age(&copies, options.every_h, COMMAND),
     });
     findings
+}
+
+/// Names the backups that no node deletes: those of former nodes, and those that were kept before a switch of the rules.
+fn check_lasting_backups(config: &Config, dir: &Path, upkeep: &BackupsView) -> Option<Finding> {
+    let is_lasting = |name: &String| {
+        let owner = name.strip_prefix(&format!("{}-node", config.kitchen)).and_then(|rest| rest.split_once('-'));
+        let is_former =
+            |node: &str| !upkeep.nodes.is_empty() && upkeep.nodes.iter().all(|it| it.node.to_string() != node);
+        name.ends_with(".backup") && owner.is_some_and(|(node, rest)| is_former(node) || rest.contains("-rules"))
+    };
+    let files = [dir, &config.data_dir].into_iter().flat_map(std::fs::read_dir).flatten().flatten();
+    let names: Vec<String> = files.filter_map(|file| file.file_name().into_string().ok()).filter(is_lasting).collect();
+    let text = format!("no node ever deletes {}", names.join(", "));
+    (!names.is_empty())
+        .then(|| Finding::warning(TOPIC, text, "delete each once you no longer need it, because it has guests' data"))
 }
 
 pub async fn check_backend_backups(options: &Options) -> Vec<Finding> {

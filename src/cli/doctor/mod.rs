@@ -10,7 +10,7 @@ mod headline;
 mod keys;
 mod machine;
 pub(super) mod namesakes;
-mod network;
+pub(super) mod network;
 mod settings;
 mod user;
 

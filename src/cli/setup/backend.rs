@@ -3,10 +3,11 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 
 use brigade_net::discovery::Group;
 
+use super::backend_restore::Place;
 use super::home::{Home, Server};
 use super::launch::launch;
 use super::local_node::retry;
@@ -18,6 +19,7 @@ use crate::backend::Options;
 use crate::backend::machine::RecoveryKey;
 use crate::cli::backend::recovery::KeyArgs;
 use crate::cli::backend::{identity, invitation, serve};
+use crate::cli::doctor::network::{Probe, probe_server};
 use crate::cli::{backend_file, exit_code};
 use crate::files;
 use crate::tls::authority::Authority;
@@ -76,10 +78,7 @@ impl Args {
             true if progress.record.is_complete && self.restore.is_some() => Err(describe_occupied(&progress.home)),
             true => check_same_address(&progress.home, self.placement.address.as_deref()),
             false => match &self.restore {
-                Some(file) => {
-                    let place = (self.placement.address.as_deref(), Some(self.port).filter(|port| *port != PORT));
-                    backend_restore::write_files(&progress, file, &self.key, place).await
-                }
+                Some(file) => self.restore_files(&progress, file).await,
                 None => self.write_files(&progress),
             },
         };
@@ -90,6 +89,15 @@ impl Args {
                 Err(error)
             }
         }
+    }
+
+    async fn restore_files(&self, progress: &Progress, backup: &std::path::Path) -> Result<()> {
+        let opened = self.key.open_backup(backup).await?;
+        let old = opened.0.options.clone();
+        let port = Some(self.port).filter(|port| *port != PORT);
+        let place = Place { address: self.placement.address.as_deref(), port, may_read_old_files: true };
+        backend_restore::print_changes(&old, &backend_restore::write_files(progress, backup, opened, place).await?);
+        Ok(())
     }
 
     fn write_files(&self, progress: &Progress) -> Result<()> {
@@ -137,11 +145,14 @@ pub(super) fn locate_database(home: &Home) -> String {
 }
 
 async fn wait_until_ready(options: &Options, home: &Home) -> Result<()> {
-    let http = Dialer::trusting(&home.keys().join(CA))?.http().timeout(Duration::from_secs(2)).build()?;
-    let at = options.listen;
-    let url =
-        if at.ip().is_unspecified() { format!("https://127.0.0.1:{}", at.port()) } else { format!("https://{at}") };
-    let probe = async || Ok(http.get(format!("{url}/readyz")).send().await?.error_for_status().map(drop)?);
+    let dialer = Dialer::trusting(&home.keys().join(CA))?;
+    let probe = async || match probe_server(options.listen, &dialer).await {
+        Probe::Answers(response) => Ok(response.error_for_status().map(drop)?),
+        // The backend shakes hands only once its database is open.
+        Probe::Untrusted(_) if identity::has_foreign_certificate(options) => Ok(()),
+        Probe::Untrusted(why) => bail!("{why}"),
+        Probe::Silent => bail!("it does not answer"),
+    };
     retry(PATIENCE, probe).await.context("the backend did not become ready: see its log, and repeat this command")
 }
 

@@ -1,6 +1,6 @@
 //! `brigade init`: opens a kitchen with one node.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -9,6 +9,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use brigade_api::kitchen::enrolment::{InvitedView, NodeGrant};
+use brigade_api::kitchen::upgrade::Restarts;
 use brigade_controller::enrolment::keys::{self, NodeSecrets, Recipient};
 use brigade_controller::enrolment::timers::{SYNC_MS_MAX, choose_timers, measure_sync_ms};
 use brigade_net::address::parse_movable;
@@ -24,6 +25,7 @@ use super::progress::{Progress, describe_occupied};
 use super::{Domains, Placement};
 use crate::cli::doctor::namesakes::warn_of_namesakes;
 use crate::cli::{controller, exit_code};
+use crate::config::shared::select_inherited;
 use crate::config::{Config, SiteConfig};
 use crate::protocol::Id;
 use crate::raft::backup;
@@ -33,6 +35,7 @@ use crate::{files, kitchen, node};
 /// Lifetime of the first join command and sign-in link: long enough to unpack two more machines.
 const LIFE_MS: u64 = 24 * 3_600_000;
 const PATIENCE: Duration = Duration::from_secs(120);
+const NOT_READY: &str = "the node did not become ready: run `brigade doctor`, and repeat this command";
 
 #[derive(clap::Args)]
 pub struct Args {
@@ -66,7 +69,11 @@ pub async fn run(args: Args) -> ExitCode {
     let finish = async {
         let is_new = !progress.record.is_complete;
         if is_new {
-            print_invitations(&args.kitchen, &home).await?;
+            let node = LocalNode::read(&home.config).context("the configuration has no [enrolment] section")?;
+            if args.restore.is_none() {
+                switch_restarts_on(&node).await?;
+            }
+            print_invitations(&args.kitchen, &home, &node).await?;
         }
         progress.complete()?;
         if is_new && let Ok(config) = Config::read(&home.config) {
@@ -75,6 +82,31 @@ pub async fn run(args: Args) -> ExitCode {
         Ok(())
     };
     launch(&home, args.placement.foreground, args.restore.is_some(), controller::serve(&home.config), finish).await
+}
+
+/// What `init` has found out while it wrote a node's files.
+struct Written {
+    sync_ms: u64,
+    inherited: Inherited,
+}
+
+/// Does all that `init --restore` does before it starts the node, in `dir`. Returns the data directory.
+pub fn rehearse_restore(kitchen: &str, backup: &Path, dir: &Path) -> Result<PathBuf> {
+    #[derive(clap::Parser)]
+    struct Line {
+        #[command(flatten)]
+        args: Args,
+    }
+    let words = ["init", "--address=127.0.0.1", "--peer-port=0", "--api-port=0", "--mqtt-port=0", "--", kitchen];
+    let args = Args { restore: Some(backup.to_owned()), ..<Line as clap::Parser>::try_parse_from(words)?.args };
+    let progress = Progress::begin(Home::choose(Server::Node, Some(dir))?, "rehearsal", "")?;
+    let missing = args.write_files(&progress)?.inherited.missing_files;
+    ensure!(
+        missing.is_empty(),
+        "the backup lacks the file of {}, which is too large or has a private key: leave only the CAs in that file",
+        missing.join(" and ")
+    );
+    Ok(progress.home.data())
 }
 
 impl Args {
@@ -88,7 +120,7 @@ impl Args {
                 Err(describe_occupied(&progress.home))
             }
             true => check_same_address(&progress.home, self.placement.address.as_deref()),
-            false => self.write_files(&progress),
+            false => self.write_files(&progress).map(|written| self.print_written(&progress.home, &written)),
         };
         match prepared {
             Ok(()) => Ok(progress),
@@ -99,41 +131,46 @@ impl Args {
         }
     }
 
-    fn write_files(&self, progress: &Progress) -> Result<()> {
+    fn write_files(&self, progress: &Progress) -> Result<Written> {
         let (home, host) = (&progress.home, Host::find(self.placement.address.as_deref(), None)?);
         let ports = self.ports.reserve(home, &host, false)?;
         progress.start_over()?;
         files::create_private_directory(&home.data())?;
-        let mut grant = self.found_kitchen(progress, &ports)?;
+        let sync_ms = measure_sync_ms(&home.keys()).context("can't measure the disk")?;
+        let mut grant = self.found_kitchen(progress, &ports, sync_ms)?;
         write_keys(home, &grant)?;
         files::replace(&home.keys().join(keys::FOUNDER), "", files::PRIVATE)?;
         let mut inherited = Inherited::default();
         if let Some(file) = &self.restore {
             let (_, config) = compose_configuration(home, &grant, &ports, &inherited, false)?;
             let restored = backup::restore(file, &config.raft_options(), None)?;
-            let mut settings =
-                backup::read_state(file)?.enrolment().settings().map(|all| all.kitchen.clone()).unwrap_or_default();
+            let kitchen = backup::read_state(file)?;
+            let stored = kitchen.enrolment().settings().map(|all| all.kitchen.clone()).unwrap_or_default();
+            let mut settings = select_inherited(stored, kitchen.rules());
             settings.retain(|key, _| key != "site.time_zone" || self.time_zone.is_none());
-            inherited = Inherited::adopt(&settings, home, &self.consent, None)?;
+            inherited = Inherited::adopt(settings, home, &self.consent, None)?;
             inherited.complete_grant(&mut grant);
-            inherited.print(home);
             grant.incarnation = restored.incarnation;
+        }
+        let (text, _) = compose_configuration(home, &grant, &ports, &inherited, self.sample_menu)?;
+        write_configuration(home, &text, files::PUBLIC)?;
+        Ok(Written { sync_ms, inherited })
+    }
+
+    fn print_written(&self, home: &Home, Written { sync_ms, inherited }: &Written) {
+        let election_max_ms = choose_timers(0, *sync_ms).election_max_ms;
+        println!("A disk sync takes {sync_ms} ms, so a silent leader is replaced after {election_max_ms} ms.");
+        inherited.print(home);
+        if let Some(file) = &self.restore {
             println!("Restored {}. Its tokens are valid again: check them with `brigade ctl tokens`", file.display());
         }
-        write_configuration(
-            home,
-            &compose_configuration(home, &grant, &ports, &inherited, self.sample_menu)?.0,
-            files::PUBLIC,
-        )
     }
 
     /// Creates the kitchen's keys, and grants this node what a later one gets from the leader.
-    fn found_kitchen(&self, progress: &Progress, ports: &Ports) -> Result<NodeGrant> {
+    fn found_kitchen(&self, progress: &Progress, ports: &Ports, sync_ms: u64) -> Result<NodeGrant> {
         let (dir, kitchen, time_zone) = (progress.home.keys(), self.kitchen.as_str(), self.choose_time_zone()?);
-        let sync_ms = measure_sync_ms(&dir).context("can't measure the disk")?;
         ensure!(sync_ms <= SYNC_MS_MAX, "this disk needs {sync_ms} ms for a sync: use one within {SYNC_MS_MAX} ms");
         let timers = choose_timers(0, sync_ms);
-        println!("A disk sync takes {sync_ms} ms, so a silent leader is replaced after {} ms.", timers.election_max_ms);
         keys::create_common_for(&dir, kitchen, &self.domains.add_to(vec![keys::find_host(&ports.api.address)]))?;
         let (addresses, secrets) =
             ([&*ports.peer.address, &ports.api.address], NodeSecrets::derive(&progress.record.key));
@@ -163,11 +200,24 @@ impl Args {
     }
 }
 
-async fn print_invitations(kitchen: &Id, home: &Home) -> Result<()> {
-    let node = LocalNode::read(&home.config).context("the configuration has no [enrolment] section")?;
-    let join = invite(&node, json!({ "kind": "node", "uses": 2, "life_ms": LIFE_MS })).await?;
+/// A kitchen that `rules_max` keeps on early rules can't store this setting.
+async fn switch_restarts_on(node: &LocalNode) -> Result<()> {
+    let attempt = async || {
+        let cluster: Value = node.get(&format!("{}/v1/cluster", node.urls[0])).await?;
+        ensure!(cluster["tenure"]["in_charge"] == true, "the node is not in charge yet");
+        if serde_json::from_value::<kitchen::Rules>(cluster["rules"].clone())?.shares_settings() {
+            let request = node.request(Method::PUT, &format!("{}/v1/upgrade/restarts", node.urls[0]))?;
+            read_response::<Value>(request.json(&json!({ "restarts": Restarts::AnyTime }))).await?;
+        }
+        Ok(())
+    };
+    retry(PATIENCE, attempt).await.context(NOT_READY)
+}
+
+async fn print_invitations(kitchen: &Id, home: &Home, node: &LocalNode) -> Result<()> {
+    let join = invite(node, json!({ "kind": "node", "uses": 2, "life_ms": LIFE_MS })).await?;
     let admin = json!({ "kind": "person", "name": "admin", "role": "admin", "root": true, "life_ms": LIFE_MS });
-    let (link, authority) = (invite(&node, admin).await?, std::fs::read_to_string(&node.ca)?);
+    let (link, authority) = (invite(node, admin).await?, std::fs::read_to_string(&node.ca)?);
     let (fingerprint, by_name) = (format_fingerprint(&authority), describe_named_link(kitchen, &link));
     println!(
         "\nKitchen {kitchen} is open, with {}.\n\n\
@@ -196,7 +246,5 @@ async fn invite(node: &LocalNode, body: Value) -> Result<String> {
         let request = request.header("idempotency-key", format!("init-{:08x}", rand::random::<u32>())).json(&body);
         read_response::<InvitedView>(request).await?.code.context("the invitation already exists")
     };
-    retry(PATIENCE, attempt)
-        .await
-        .context("the node did not become ready: run `brigade doctor`, and repeat this command")
+    retry(PATIENCE, attempt).await.context(NOT_READY)
 }

@@ -100,7 +100,7 @@ impl Args {
         write_keys(&progress.home, &grant)?;
         let settings =
             grant.files.get(shared::FILE).and_then(|json| serde_json::from_str(json).ok()).unwrap_or_default();
-        let mut inherited = Inherited::adopt(&settings, &progress.home, &self.consent, voucher)?;
+        let mut inherited = Inherited::adopt(settings, &progress.home, &self.consent, voucher)?;
         inherited.complete_grant(&mut grant);
         let (text, _) = compose_configuration(&progress.home, &grant, &ports, &inherited, false)?;
         inherited.print(&progress.home);

@@ -4,7 +4,7 @@
 //! no server has run, so a repeated command starts over. Once it exists, a repeated command only starts the server, and waits for it.
 
 pub mod backend;
-mod backend_restore;
+pub(super) mod backend_restore;
 pub mod home;
 pub mod inherited;
 pub mod init;

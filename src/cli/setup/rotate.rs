@@ -17,10 +17,11 @@ use brigade_controller::enrolment::rotation::{PATH, Phase, Report, Request, Step
 
 use super::Domains;
 use super::home::{Home, Server};
+use super::inherited::POLLED_ADVICE;
 use super::local_node::{LocalNode, retry};
 use super::rotate_access::{print_exposed_secrets, revoke_invitations};
 use crate::cli::ctl::Confirm;
-use crate::config::Config;
+use crate::config::{Config, Mode};
 use crate::files;
 use crate::protocol::signature::SigningKey;
 use crate::tls::authority::Authority;
@@ -79,6 +80,9 @@ pub async fn run(args: Args) -> Result<()> {
     std::fs::remove_dir_all(&rotation.new_keys)?;
     let behind = rotation.wait_for_devices(|keys| keys == rotation.public_key, &offline).await?;
     print_result(&std::fs::read_to_string(home.keys().join(CA))?, &offline, &behind.into_keys().collect::<Vec<_>>());
+    if Config::read(&home.config)?.backend.is_some_and(|backend| backend.mode == Mode::Poll) {
+        println!("\nThe kitchen gets no online orders until its backend has the new CA.\n{POLLED_ADVICE}");
+    }
     print_exposed_secrets(&rotation.api).await
 }
 
