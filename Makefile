@@ -28,7 +28,7 @@ INSTALL_TEST := $(ISOLATED) python3 -B tests/install/run.py $(TARGET)/debug/brig
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test test-all test-heavy verify fix build docs release deps \
-	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-recovery long-failures long-failovers long-cuts long-breakage long-slowness long-busy long-week long-restores long-chaos long-fleet long-replica long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
+	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-recovery long-failures long-failovers long-cuts long-breakage long-slowness long-busy long-week long-restores long-chaos long-fleet long-replica long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-rollout long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
 	bench bench-instructions bench-schedule bench-system bench-faults bench-witness bench-archive bench-outages bench-report bench-page \
 	release-build image deb deb-arm64 compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros example-micropython example-mujoco demo-mujoco film-mujoco mujoco-deps film
@@ -173,6 +173,11 @@ long-power: deps ## Simulate power cuts in kitchens under load: ROUNDS=100 SEED=
 long-month: deb ## Live through a month on machines with systemd: an upgrade, reboots, wrong clocks, a new router, a theft and a fire; needs root
 	scripts/test-month $(ARTIFACTS) $(MONTH_RELEASE)
 
+long-rollout: deps ## Upgrade a polled kitchen with the packages, on machines with systemd: a broken one, a good one and a power cut; needs root
+	$(BUILD_TESTED) --workspace --bins
+	scripts/deb $(TARGET)/rollout $(TARGET)/debug
+	INSTALL_PATIENCE_S=240 scripts/test-month $(TARGET)/rollout $(LAST_RELEASE) rollout upgrade_polled_kitchen
+
 long-robots: deps ## Pair, commission, reboot, upgrade and purge robots with the packages, on machines with systemd; needs root
 	$(BUILD_TESTED) --workspace --bins --examples
 	RUST_CAMERA=$(abspath $(TARGET))/debug/examples/paired $(INSTALL_TEST) firmware rust_example_pairs_and_inspects
@@ -187,7 +192,7 @@ long-arm64: deps ## Let an arm64 robot cook, and an arm64 node take over from x8
 	$(MAKE) deb-arm64 PROFILE=debug
 	ARM64_PACKAGES=$(abspath $(TARGET))/arm64/packages $(INSTALL_TEST) arm64 emulated_robot_cooks_and_emulated_node_takes_over
 
-long-procedures: deps ## Replace a node, the keys, the router and the backend, restart and restore, in random orders: ROUNDS=5 FROM=1; needs root
+long-procedures: deps ## Replace a node, the keys, the router and the backend, upgrade and restore, in random orders and with every option: ROUNDS=5 FROM=1; needs root
 	$(BUILD_TESTED)
 	for seed in $$(seq $(or $(FROM),1) 1000000 | head -n $(or $(ROUNDS),5)); do \
 		echo "seed $$seed"; \

@@ -48,12 +48,14 @@ def invite(machine, words):
     return read(machine, f"invite {words}")["code"]
 
 
-def send(url, ca, token=None, body=None, method=None):
-    """Returns a response's status and JSON body. The status is None if there is no response."""
+def send(url, ca, token=None, body=None, method=None, more_headers=()):
+    """Returns a response's status and JSON body. The status is None if there is no response. `ca` is a file or an SSL context."""
     headers = {"content-type": "application/json"} | ({"authorization": f"Bearer {token}"} if token else {})
+    headers.update(more_headers)
     request = urllib.request.Request(url, json.dumps(body).encode() if body is not None else None, headers)
     request.method = method or request.get_method()
-    opener = urllib.request.build_opener(urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=ca)))
+    context = ca if isinstance(ca, ssl.SSLContext) else ssl.create_default_context(cafile=ca)
+    opener = urllib.request.build_opener(urllib.request.HTTPSHandler(context=context))
     try:
         with opener.open(request, timeout=10) as response:
             return response.status, json.load(response)

@@ -84,6 +84,9 @@ tests! {
     procedures:
         first_three_procedures_keep_alarms_and_backups,
         other_three_procedures_keep_alarms_and_backups;
+    upgrades:
+        nodes_check_a_new_program_and_restart_in_turn,
+        postponement_outlives_its_node_and_ends_with_a_kept_backup;
     doctor:
         each_ok_changes_when_its_subject_breaks;
     upkeep:

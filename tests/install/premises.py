@@ -34,19 +34,34 @@ class Premises:
 
     def open(self):
         box = self.boxes[0]
-        box.serve("brigade init main-street --sample-menu")
+        self.open_first_box(box)
         self.configure_server(box, box.state / "node.toml", "kitchen")
         for _ in range(2):
             self.add_box(invite(box, "node"))
         code = find_code("backend", self.office.serve("brigade backend init").output)
         self.configure_server(self.office, next(self.office.home.rglob("backend.toml")), "backend")
-        read(box, f"backend connect {code}")
+        self.connect_backend(code)
         kitchen.pair_devices(self.network, box)
         self.shop = Shop(self.office)
-        self.shop.ca = shutil.copy(self.shop.ca, self.network.folder / "shop-ca.pem")
+        self.shop.ca = self.trust_office()
         self.recovery_key = re.search(r"Recovery key: (.*)", self.office.run("brigade recovery-sheet"))[1]
         self.move_phone("/opening")
         return self
+
+    def open_first_box(self, box):
+        box.serve("brigade init main-street --sample-menu")
+
+    def connect_backend(self, code):
+        read(self.boxes[0], f"backend connect {code}")
+
+    def trust_office(self):
+        return shutil.copy(next(self.office.home.rglob("ca.pem")), self.network.folder / "shop-ca.pem")
+
+    def check_options(self):
+        """Runs after each procedure."""
+
+    def close(self):
+        """Runs after the last procedure."""
 
     def add_machine(self, name, is_numbered=True):
         number = len(self.network.machines)

@@ -6,8 +6,10 @@ import shutil
 
 import kitchen
 from kitchen import find_code, invite, read
+from options import PremisesWithOptions
 from premises import Premises, find_newest
 from router import replace_router, wait_until_recorded
+from upgrades import own_programs, roll_out
 
 
 def replace_node(site, draw):
@@ -26,11 +28,10 @@ def change_router(site, draw):
     wait_until_recorded(site.boxes)
 
 
-def upgrade(site, draw):
-    """Restarts the servers one at a time, with the same release. `make long-upgrade` starts from an earlier one."""
-    for server in draw.sample([*site.boxes, site.office], 4):
-        kitchen.restart(server).wait_for_output("Running in the foreground")
-        kitchen.wait_until_redundant(site.boxes[0])
+def upgrade(site, _draw):
+    """Installs another program of the same release. `make long-rollout` starts from an earlier one."""
+    roll_out(site.network, site.boxes)
+    kitchen.restart(site.office).wait_for_output("Running in the foreground")
 
 
 def restore_kitchen(site, _draw):
@@ -58,6 +59,7 @@ def replace_backend(site, _draw):
     command = "brigade backend init --restore backend.backup --recovery-key-file key"
     assert "does not open" in office.fail(command)
     (office.home / "key").write_text(site.recovery_key)
+    office.run("brigade backend restore backend.backup --rehearse --recovery-key-file key")
     office.serve(command)
 
 
@@ -83,18 +85,21 @@ def check_alarm(site, step):
         process.wait_for_output("Running in the foreground")
 
 
-def run_sequence(network, procedures, draw):
-    site = Premises(network).open()
+def run_sequence(network, procedures, draw, premises=Premises):
+    own_programs(network)
+    site = premises(network).open()
     site.wait_for_present_copy()
     site.wait_for_doctors()
     for step, procedure in enumerate(procedures):
         print(f"step {step}: {procedure.__name__}", flush=True)
         procedure(site, draw)
+        site.check_options()
         check_orders(site, step)
         check_alarm(site, step)
         site.add_dish()
         site.wait_for_present_copy()
         site.wait_for_doctors()
+    site.close()
     kitchen.check_motions(network, len(procedures))
 
 
@@ -114,4 +119,6 @@ def other_three_procedures_keep_alarms_and_backups(network):
 
 
 def all_procedures_keep_alarms_and_backups(network):
-    run_sequence(network, *draw_sequence(int(os.environ["SEED"])))
+    """Odd seeds have every option on."""
+    seed = int(os.environ["SEED"])
+    run_sequence(network, *draw_sequence(seed), PremisesWithOptions if seed % 2 else Premises)
