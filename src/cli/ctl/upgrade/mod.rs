@@ -121,7 +121,14 @@ async fn set_restarts(session: &Session, when: Moment, out: Out<'_>) -> Result<(
         Moment::WhenClosed => Restarts::WhenClosed,
         Moment::ByHand => Restarts::ByHand,
     };
-    let_upgraded_node_lead(session).await?;
+    // The leader needs a moment to hear from a node that has just restarted.
+    let limit = Instant::now() + PATIENCE;
+    while let Err(failure) = let_upgraded_node_lead(session).await {
+        if Instant::now() > limit {
+            return Err(failure);
+        }
+        tokio::time::sleep(RETRY_PAUSE).await;
+    }
     let answer =
         repeat(session, Method::PUT, "/v1/upgrade/restarts", json!({ "restarts": restarts }), PATIENCE).await?;
     session.print(out, &answer, show)

@@ -17,7 +17,7 @@ use brigade_kitchen::{Kitchen, Millis, NodeId, Rules};
 use brigade_web::Message;
 
 use super::{Member, Upkeep};
-use crate::upgrade_record::{Record, is_managed};
+use crate::upgrade_record::{Record, Turn, is_managed};
 
 pub(crate) use installed::Watcher;
 pub(crate) use turns::{TURN_PATH, TurnRequest};
@@ -114,7 +114,7 @@ impl Upkeep {
         let overdue = turn.filter(|turn| turn.release.is_some() && self.node.now() > turn.since + RETURN_MS);
         let list_own = |Member { node, is_responding, report, .. }: &Member| {
             let Report { process, installed, backup_failure, .. } = &report.upgrade;
-            let has_left = |turn: &record::Turn| turn.node == *node && !(*is_responding && turn.process == *process);
+            let has_left = |turn: &Turn| turn.node == *node && !(*is_responding && turn.process == *process);
             let problems = [
                 (overdue.as_ref().is_some_and(has_left), "upgrade.no_return"),
                 (installed.as_ref().is_some_and(|it| it.is_refused), "upgrade.refused"),

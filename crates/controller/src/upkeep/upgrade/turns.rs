@@ -32,7 +32,7 @@ pub(crate) struct TurnRequest {
     pub(super) release: Option<String>,
 }
 
-/// What the leader knows when it judges a request.
+/// The facts by which the leader judges a request.
 #[derive(Clone, Debug)]
 struct Scene {
     leader: NodeId,
