@@ -1,4 +1,4 @@
-"""Premises with every documented option on: polling, a delivery platform, the owner's certificate and a postponed upgrade."""
+"""Premises with polling, a delivery platform, the owner's certificate and a postponed upgrade."""
 
 import hmac
 import json
@@ -24,8 +24,11 @@ def read_key(path, key):
 
 
 class PremisesWithOptions(Premises):
+    # A polled kitchen does not know the backend's address.
+    BACKEND_FINDINGS = ()
+
     def open_first_box(self, box):
-        """The kitchen begins with the rules before the newest, and keeps them because `init` has switched the restarts on."""
+        """The kitchen begins with the rules before the newest. The other nodes inherit that limit."""
         self.rules = int(re.search(r"rules version (\d+)", box.run("brigade --version"))[1]) - 1
         box.environment["BRIGADE_RULES_MAX"] = str(self.rules)
         super().open_first_box(box)
@@ -43,7 +46,8 @@ class PremisesWithOptions(Premises):
         files = f'ca = "{home}/kitchens.pem"\ntls_cert = "{home}/own.pem"\ntls_key = "{home}/own.key"\n'
         path.write_text(f'{files}{text}\n[imports.deliverect]\nsecret_files.main-street = "{home}/platform-secret"\n')
         self.root_token = read_key(path, "operator_token")
-        self.api_token = re.search(r"brigade_\w{64}", self.boxes[0].run("brigade ctl tokens add --name office --role backend"))[0]
+        added = self.boxes[0].run("brigade ctl tokens add --name office --role backend")
+        self.api_token = re.search(r"brigade_\w{64}", added)[0]
         self.authority = None
         self.follow_advice()
 
@@ -60,6 +64,9 @@ class PremisesWithOptions(Premises):
             return status in (200, 201) and answer
 
         return wait_for(f"an answer to {path}", attempt)
+
+    def read_health(self):
+        return self.ask_office("/v1/kitchen-problems")["items"][0]
 
     def follow_advice(self):
         """Does what `join`, `rotate-keys` and a restore ask of a polled kitchen's owner."""
@@ -81,7 +88,7 @@ class PremisesWithOptions(Premises):
         advice = [process for process in self.network.processes if "The backend calls this kitchen" in process.output]
         assert any(re.search("rotate-keys|--restore", process.command) for process in advice)
         self.register_addresses()
-        wait_for("the cause", lambda: "`ca`" in self.ask_office("/v1/kitchen-problems")["items"][0].get("poll_failure", ""))
+        wait_for("the cause", lambda: "`ca`" in self.read_health().get("poll_failure", ""))
 
     def check_options(self):
         self.follow_advice()
@@ -99,6 +106,13 @@ class PremisesWithOptions(Premises):
         return member["api"].startswith(f"{self.boxes[-1].address}:")
 
     def close(self):
-        wait_for("the offer", lambda: self.ask_office("/v1/kitchen-problems")["items"][0].get("finishable_rules"))
+        """Ends the postponement as `ctl upgrade finish` advises, and leaves the decision to head office."""
+        for box in self.boxes:
+            path = box.state / "node.toml"
+            path.write_text(re.sub(r"(?m)^rules_max = .*\n", "", path.read_text()))
+            kitchen.restart(box).wait_for_output("Running in the foreground")
+            kitchen.wait_until_redundant(box)
+        assert call(self.boxes[0], "/v1/cluster")[1]["rules"] == self.rules
+        wait_for("the offer", lambda: self.read_health().get("finishable_rules"))
         self.ask_office("/v1/kitchen-upgrades/finish", {"all": True})
         wait_for("the switch", lambda: call(self.boxes[0], "/v1/cluster")[1]["rules"] == self.rules + 1)

@@ -26,6 +26,8 @@ def examine(machine):
 
 
 class Premises:
+    BACKEND_FINDINGS = ("takes the kitchen's exchanges",)
+
     def __init__(self, network):
         self.network, self.subnet, self.phone, self.dishes = network, "10.0.0", Phone(), 0
         self.storage = network.mount_disk(network.folder / "storage")
@@ -120,5 +122,5 @@ class Premises:
 
     def wait_for_doctors(self):
         copies = ("is intact", "has the present menu")
-        of_kitchen = ("all 3 nodes", "phone has taken", "takes the kitchen's exchanges")
+        of_kitchen = ("all 3 nodes", "phone has taken", *self.BACKEND_FINDINGS)
         return self.wait_for_doctor(self.boxes[-1], *copies, *of_kitchen), self.wait_for_doctor(self.office, *copies)

@@ -1,4 +1,4 @@
-"""Upgrades a polled kitchen of the last release while it cooks, with the Debian packages under real systemd. `make long-rollout` runs it."""
+"""Upgrades a polled kitchen of the last release while it cooks, under real systemd. `make long-rollout` runs it."""
 
 import re
 import shutil
@@ -52,7 +52,8 @@ class Office:
     def __init__(self, machine):
         self.machine, self.path = machine, machine.root / "etc/brigade/backend.toml"
         self.url, self.token = f"https://{machine.address}:8443", read_key(self.path, "operator_token")
-        self.ca, self.orders, self.is_closed = machine.root / "var/lib/brigade-backend/keys/ca.pem", 0, threading.Event()
+        self.ca = machine.root / "var/lib/brigade-backend/keys/ca.pem"
+        self.orders, self.is_closed = 0, threading.Event()
 
     def ask(self, path, body=None, method=None):
         def attempt():
