@@ -147,6 +147,9 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
         "UNATTENDED_RECOVERY" => after.devices().flat_map(|it| it.lanes.values()).any(|lane| lane.recalled.is_some()),
         "IDLE_ARMS" => after.devices().any(|robot| after.is_position_disputed(&robot.id)),
         "GUARDED_CELLS" => after.incidents().any(|incident| incident.needs_claim()),
+        "HANDOVERS" => after.orders().any(|order| !order.handover.phone.is_empty()),
+        "PRINTED_LABELS" => after.print_queue().is_some_and(|queue| queue.labels.iter().any(|label| label.tries > 0)),
+        "ERASED_GUESTS" => after.guest_retention().erased_upto > 0,
         _ => panic!("describe the effect of Rules::{rule} here, and add it to the script"),
     }
 }

@@ -224,6 +224,10 @@ pub enum Command {
     RecordUnclearReport { device: DeviceId, report: Report },
     /// Records that a person will reach in to attend to an incident. Since rules version 11.
     ClaimIncident { incident: u64 },
+    /// Erases guests from closed orders, or records the backend's retention. Since rules version 11.
+    ChangeGuests(crate::orders::guests::GuestChange),
+    /// Tenure: records a step in printing the labels. Since rules version 11.
+    RecordPrinting(crate::orders::printing::PrintStep),
 }
 
 /// A local order, as sent by the client.
@@ -255,6 +259,9 @@ pub struct NewOrder {
     /// If not empty, `consent` covers only these conflicts. Since rules version 11.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub shown_conflicts: std::collections::BTreeSet<crate::allergens::Conflict>,
+    /// The destination, and the guest's phone number. Since rules version 11.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub handover: crate::handover::Handover,
 }
 
 impl NewOrder {
@@ -272,6 +279,7 @@ impl NewOrder {
             allergy: Default::default(),
             consent: None,
             shown_conflicts: Default::default(),
+            handover: Default::default(),
         }
     }
 }

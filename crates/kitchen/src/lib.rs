@@ -45,7 +45,7 @@ pub use audit::{AuditContext, AuditOutcome, AuditRecord};
 pub use brigade_types::{
     ClusterId, Conveyor, Item, Layout, Photo, allergens, dish, ids, item, report, text, vocabulary,
 };
-pub use brigade_types::{Ticket, booking, day_starts, figures, formula, hours, prices, ticket};
+pub use brigade_types::{Ticket, booking, day_starts, figures, formula, handover, hours, personal, prices, ticket};
 pub use cluster::Rival;
 pub use command::{Act, Command, Directive, Entry, Life, NewOrder, Reply, Source};
 pub use device::{ActionFact, Device, Facts, Standing};
@@ -167,6 +167,8 @@ pub struct Kitchen {
     waste: journal::Waste,
     ledger: journal::Ledger,
     index_backlog: orders::status_index::Backlog,
+    guests: orders::guests::Guests,
+    printing: orders::printing::Printing,
     scratch: Scratch,
 }
 
@@ -199,6 +201,7 @@ impl Kitchen {
         menu::correct_removed_dishes(self);
         menu::report_removed_allergens(self, entry, archive);
         orders::allergies::spread_added_allergens(self, archive);
+        self.printing.connect(!self.settings().label_printer.is_empty());
         let reply = result.unwrap_or_else(|denial| Reply::Refused(denial.into()));
         orders::status_index::index_older_orders(self, archive);
         orders::apply_retention_limits(self, archive);
@@ -267,6 +270,8 @@ impl Kitchen {
             Command::RecordClearReport { device, report } => work::record_clear_report(self, device, report),
             Command::RecordUnclearReport { device, report } => work::record_unclear_report(self, device, report),
             Command::ClaimIncident { incident } => people::claim_incident(self, *incident),
+            Command::ChangeGuests(change) => orders::guests::change_guests(self, change, archive),
+            Command::RecordPrinting(step) => Ok(self.printing.record_step(step)),
             Command::NoteStandstill { ended_ms_ago, duration_ms } => {
                 Ok(journal::note_standstill(self, *ended_ms_ago, *duration_ms))
             }

@@ -157,6 +157,12 @@ impl Rules {
     pub const IDLE_ARMS: Self = Self(11);
     /// In a guarded cell, a station is locked only after a person's claim (`people::claims`).
     pub const GUARDED_CELLS: Self = Self(11);
+    /// An order has a destination and a phone number (`brigade_types::handover`).
+    pub const HANDOVERS: Self = Self(11);
+    /// A label is queued for each packed pizza (`orders::printing`).
+    pub const PRINTED_LABELS: Self = Self(11);
+    /// A closed order's guest can be erased (`orders::guests`).
+    pub const ERASED_GUESTS: Self = Self(11);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(11);
 }
@@ -410,6 +416,12 @@ predicates! {
     tracks_idle_arms: Self::IDLE_ARMS,
     /// The settings can make locks wait for a person's claim.
     has_guarded_cells: Self::GUARDED_CELLS,
+    /// An order keeps its destination and its guest's phone number.
+    keeps_handovers: Self::HANDOVERS,
+    /// The settings can name a printer for labels.
+    prints_labels: Self::PRINTED_LABELS,
+    /// Guests are erased on request, and after the retention.
+    erases_guests: Self::ERASED_GUESTS,
 }
 
 impl Rules {
@@ -441,6 +453,14 @@ impl Command {
     pub fn since(&self) -> Rules {
         match self {
             Self::RecordFacts { facts, .. } if facts.home.is_some() || facts.aborts_transfers => Rules::STOPPED_ROBOTS,
+            Self::PlaceOrder(crate::NewOrder { handover, .. })
+            | Self::TakeAssignment(crate::AssignedOrder { handover, .. })
+                if !handover.is_empty() =>
+            {
+                Rules::HANDOVERS
+            }
+            Self::ChangeGuests(_) => Rules::ERASED_GUESTS,
+            Self::RecordPrinting(_) => Rules::PRINTED_LABELS,
             Self::PlaceOrder(new) if new.allergy.has_later_parts() || !new.shown_conflicts.is_empty() => {
                 Rules::STATED_ALLERGENS
             }

@@ -119,6 +119,9 @@ pub struct Settings {
     /// 11.
     #[serde(skip_serializing_if = "is_zero")]
     pub guarded_cell: bool,
+    /// Host of the printer for labels, with an optional port. Empty for none. Since rules version 11.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub label_printer: String,
 }
 
 impl Default for Settings {
@@ -153,8 +156,20 @@ impl Default for Settings {
             oven_cleaning_ms: 0,
             one_door_ovens: BTreeSet::new(),
             guarded_cell: false,
+            label_printer: String::new(),
         }
     }
+}
+
+/// Returns true for a name, an IPv4 address, or an IPv6 address in brackets, each with an optional port.
+fn is_address(text: &str) -> bool {
+    let host = match text.rsplit_once(':') {
+        Some((host, port)) if port.parse::<u16>().is_ok_and(|port| port > 0) => host,
+        _ => text,
+    };
+    let bracketed = host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
+    let (name, signs) = bracketed.map_or((host, ".-_"), |address| (address, ".:"));
+    (1..=253).contains(&name.len()) && name.chars().all(|c| c.is_ascii_alphanumeric() || signs.contains(c))
 }
 
 /// Minimum non-zero value for `archive_orders_max` and `food_safety_records_max`. It ensures that customers can still look up their recent
@@ -164,6 +179,9 @@ pub const KEPT_MIN: u32 = 100;
 impl Settings {
     /// Returns the oldest rules version that supports these settings.
     pub fn since(&self) -> Rules {
+        if !self.label_printer.is_empty() {
+            return Rules::PRINTED_LABELS;
+        }
         if self.guarded_cell {
             return Rules::GUARDED_CELLS;
         }
@@ -188,6 +206,9 @@ impl Settings {
     pub fn under(&self, rules: Rules) -> Self {
         let mut settings = self.clone();
         settings.guarded_cell &= rules.has_guarded_cells();
+        if !rules.prints_labels() {
+            settings.label_printer.clear();
+        }
         if !rules.has_oven_doors() {
             settings.one_door_ovens.clear();
         }
@@ -246,6 +267,9 @@ impl Settings {
         }
         if self.shelves.len() > 8 || self.shelves.values().any(|slots| !(1..=16).contains(slots)) {
             return Err(Violation::Shelves.into());
+        }
+        if !self.label_printer.is_empty() && !is_address(&self.label_printer) {
+            return Err(Violation::Printer.into());
         }
         if let value @ 1_001.. = self.one_door_ovens.len() as u64 {
             return Err(Violation::Setting { name: "one_door_ovens".to_owned(), value, min: 0, max: 1_000 }.into());

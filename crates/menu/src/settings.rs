@@ -47,7 +47,7 @@ fn is_zero(ms: &Millis) -> bool {
 macro_rules! settings {
     ($($(#[$about:meta])* $name:ident: $type:ty,)*) => {
         /// The kitchen's settings. An update must include every setting except `burn_price`, `overdue_ms`, `preheat_ms`,
-        /// `one_door_ovens`, `guarded_cell` and the cleaning times, which are optional.
+        /// `one_door_ovens`, `guarded_cell`, `label_printer` and the cleaning times, which are optional.
         #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
         #[serde(deny_unknown_fields)]
         #[schema(as = SettingsBody)]
@@ -64,12 +64,18 @@ macro_rules! settings {
             #[serde(default, skip_serializing_if = "Option::is_none")]
             #[schema(value_type = bool, required = false)]
             pub guarded_cell: Option<bool>,
+            /// Host of a ZPL printer that prints each packed pizza's label, with an optional port. Omitted while there is none. An update
+            /// without this setting keeps it, so send an empty text to remove it. Requires rules version 11.
+            #[serde(default, skip_serializing_if = "Option::is_none")]
+            #[schema(value_type = String, max_length = 259, required = false)]
+            pub label_printer: Option<String>,
         }
 
         impl From<&Settings> for AllSettings {
             fn from(settings: &Settings) -> Self {
                 let one_door_ovens = Some(settings.one_door_ovens.clone()).filter(|ovens| !ovens.is_empty());
-                Self { $($name: settings.$name.clone(),)* one_door_ovens, guarded_cell: settings.guarded_cell.then_some(true) }
+                let label_printer = Some(settings.label_printer.clone()).filter(|host| !host.is_empty());
+                Self { $($name: settings.$name.clone(),)* one_door_ovens, label_printer, guarded_cell: settings.guarded_cell.then_some(true) }
             }
         }
 
@@ -77,7 +83,8 @@ macro_rules! settings {
             /// Returns the settings that replace `current`. A client that does not know `one_door_ovens` must not open an oven to two arms.
             pub fn replace(self, current: &Settings) -> Settings {
                 let one_door_ovens = self.one_door_ovens.unwrap_or_else(|| current.one_door_ovens.clone());
-                Settings { $($name: self.$name,)* one_door_ovens, guarded_cell: self.guarded_cell.unwrap_or(current.guarded_cell) }
+                let label_printer = self.label_printer.unwrap_or_else(|| current.label_printer.clone());
+                Settings { $($name: self.$name,)* one_door_ovens, label_printer, guarded_cell: self.guarded_cell.unwrap_or(current.guarded_cell) }
             }
         }
 

@@ -12,6 +12,7 @@ use utoipa::ToSchema;
 
 use brigade_types::allergens::Allergy;
 use brigade_types::figures::DayFigures;
+use brigade_types::handover::Handover;
 
 use super::Id;
 use super::exchange::{ExchangeAnswer, ExchangeRequest, Held};
@@ -39,6 +40,12 @@ pub struct RequestEnvelope {
     /// The kitchen's lasting problems and its nodes. Sent with each `report` or `update`, since release 0.6.0.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub health: Option<KitchenHealth>,
+    /// The destinations of the orders in `recalled`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub handovers: Option<Vec<OrderHandover>>,
+    /// Orders whose guests the kitchen has erased on request. The backend erases them too, and stops asking for that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub erased: Option<Vec<Id>>,
 }
 
 /// Figures by business day, in days since 1970.
@@ -56,6 +63,36 @@ pub struct AnswerEnvelope {
     /// Head office's order to finish the upgrade to this rules version. It is repeated until the kitchen reports that version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ordered_rules: Option<u32>,
+    /// The destinations of the orders in `assignments`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub handovers: Option<Vec<OrderHandover>>,
+    /// Orders whose guests the kitchen must erase. Each is repeated until a request lists it in `erased`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub erasures: Option<Vec<Id>>,
+    /// Days for which a closed order keeps its guest. Omitted if the backend sets no limit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub guests_keep_days: Option<u64>,
+}
+
+/// The destination of one order, and its guest's phone number.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct OrderHandover {
+    pub order: Id,
+    pub handover: Handover,
+}
+
+impl OrderHandover {
+    /// Returns None if there is nothing to send.
+    pub fn of(order: &Id, handover: &Handover) -> Option<Self> {
+        (!handover.is_empty()).then(|| Self { order: order.clone(), handover: handover.clone() })
+    }
+
+    /// The result is empty if the list has no valid entry for the order.
+    pub fn find(list: Option<&[Self]>, order: &Id) -> Handover {
+        let entry = list.unwrap_or_default().iter().find(|entry| entry.order == *order);
+        entry.map(|entry| entry.handover.clone()).filter(|handover| handover.check().is_ok()).unwrap_or_default()
+    }
 }
 
 /// The allergy of one order. The receiver adds it to its own copy.
@@ -163,9 +200,26 @@ macro_rules! wrap {
 wrap!(
     RequestEnvelope,
     ExchangeRequest,
-    RequestExtras { allergies: Option<Vec<OrderAllergy>>, wall: u64, days: PastDays, health: KitchenHealth }
+    RequestExtras {
+        allergies: Option<Vec<OrderAllergy>>,
+        wall: u64,
+        days: PastDays,
+        health: KitchenHealth,
+        handovers: Vec<OrderHandover>,
+        erased: Vec<Id>
+    }
 );
-wrap!(AnswerEnvelope, ExchangeAnswer, AnswerExtras { allergies: Vec<OrderAllergy>, ordered_rules: u32 });
+wrap!(
+    AnswerEnvelope,
+    ExchangeAnswer,
+    AnswerExtras {
+        allergies: Vec<OrderAllergy>,
+        ordered_rules: u32,
+        handovers: Vec<OrderHandover>,
+        erasures: Vec<Id>,
+        guests_keep_days: u64
+    }
+);
 
 /// Reads an envelope in one pass. serde's `flatten` would copy each message first, and its errors would name no field.
 struct Opener<M, E>(PhantomData<(M, E)>);

@@ -40,6 +40,7 @@ fn entries() -> Vec<LogEntry> {
             promise_ms: Some(900_000),
             ticket: Default::default(),
             ready_wall: None,
+            handover: Default::default(),
         }),
         Command::AddToken {
             new: NewToken {

@@ -81,6 +81,9 @@ pub struct AssignedOrder {
     /// The guest's allergy. Since rules version 10.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub allergy: crate::allergens::Allergy,
+    /// The destination, and the guest's phone number. Since rules version 11.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub handover: crate::handover::Handover,
 }
 
 /// The kitchen's view of the main backend.

@@ -93,6 +93,7 @@ pub(crate) fn take_assignment(
         allergy: assigned.allergy.clone(),
         consent: None,
         shown_conflicts: Default::default(),
+        handover: assigned.handover.clone(),
     };
     match orders::admit(kitchen, &new, Source::Backend) {
         Ok(()) => {

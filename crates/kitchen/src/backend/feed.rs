@@ -76,6 +76,12 @@ pub enum News {
         /// Length of the failure window, in milliseconds.
         within_ms: Millis,
     },
+    /// The guest of a backend order has been erased on request. Since rules version 11.
+    Erased {
+        order: OrderId,
+        /// The exchange has no outcome of this kind, so it sends one that repeats the kitchen's status.
+        kitchen_status: String,
+    },
 }
 
 impl News {
@@ -83,7 +89,7 @@ impl News {
     /// report carries the same information.
     fn must_be_kept(&self) -> bool {
         match self {
-            Self::Order { .. } | Self::Items { .. } | Self::Starting { .. } => true,
+            Self::Order { .. } | Self::Items { .. } | Self::Starting { .. } | Self::Erased { .. } => true,
             Self::Kitchen { .. } | Self::Escalation { .. } => false,
         }
     }

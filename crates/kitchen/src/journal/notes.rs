@@ -129,7 +129,11 @@ pub(crate) fn note_words(kitchen: &mut Kitchen, task: &TaskReport) {
 
 pub(crate) fn note_answer(kitchen: &mut Kitchen, id: u64, ending: &Ending) {
     let incident = kitchen.incidents.get(&id).filter(|incident| incident.question.find_concern() != (None, None));
-    if let Some(incident) = incident.filter(|_| kitchen.rules().keeps_journal()).cloned().map(Box::new) {
+    if let Some(mut incident) = incident.filter(|_| kitchen.rules().keeps_journal()).cloned().map(Box::new) {
+        // The journal outlasts the data about a guest.
+        if let Question::AllergyUnread { words, .. } = &mut incident.question {
+            words.clear();
+        }
         let decision = if let Ending::Decided(decision) = ending { Some(decision.clone()) } else { None };
         add_note(kitchen, Note::Answered { incident, decision });
     }

@@ -39,6 +39,7 @@ pub(crate) fn check_epoch(kitchen: &Kitchen, entry: &Entry) -> Result<(), Denial
         | Command::RecordClearReport { .. }
         | Command::RecordUnclearReport { .. }
         | Command::NoteStandstill { .. }
+        | Command::RecordPrinting(_)
         | Command::JudgeDevice { .. }
         | Command::DeadlinesDue
         | Command::FollowBackend(_)
@@ -60,6 +61,7 @@ pub(crate) fn check_epoch(kitchen: &Kitchen, entry: &Entry) -> Result<(), Denial
         | Command::DirectDevice { .. }
         | Command::DecideIncident { .. }
         | Command::ClaimIncident { .. }
+        | Command::ChangeGuests(_)
         | Command::RemakePizza { .. }
         | Command::AddToken { .. }
         | Command::RevokeToken { .. }

@@ -58,6 +58,10 @@ pub(crate) enum Hint {
         "a new one would have the same conflict. Correct the recipe first, or choose write_off and order another dish"
     )]
     RemakeWouldConflict,
+    #[error("its guest is still needed. Hand it out or cancel it, and answer its questions first")]
+    GuestStillNeeded,
+    #[error("it has gone back to the main backend, so erase its guest there")]
+    ErasedAtBackend,
     #[error("work on it has not started")]
     NotStarted,
     #[error("work on it has not started: decide incident {incident}")]

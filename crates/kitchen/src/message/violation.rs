@@ -53,6 +53,10 @@ pub(crate) enum Violation {
     OriginalSetting { name: String },
     #[error("use at most 8 shelves, with 1 to 16 slots each")]
     Shelves,
+    #[error(
+        "label_printer is not an address: use a host with an optional port, such as 192.168.1.50 or printer.lan:9100"
+    )]
+    Printer,
     #[error("device {device} {flaw}")]
     Facts { device: DeviceId, flaw: FactsFlaw },
     #[error("device {device} is a conveyor oven: upgrade all replicas first")]

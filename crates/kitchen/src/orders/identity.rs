@@ -104,4 +104,5 @@ fn find_difference(known: &Order, new: &NewOrder, age_ms: Millis) -> Option<&'st
     current
         .find_difference(&retry, age_ms)
         .filter(|_| placed.is_none_or(|p| p.find_difference(&retry, age_ms).is_some()))
+        .or_else(|| known.handover.find_difference(&new.handover))
 }

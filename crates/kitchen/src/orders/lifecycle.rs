@@ -93,6 +93,7 @@ pub(crate) fn apply_pizza_input(kitchen: &mut Kitchen, id: PizzaId, input: Input
         kitchen.pizzas.open -= 1;
         kitchen.pizzas.packed += 1;
         count_packed(kitchen);
+        kitchen.printing.queue_label(&order, id);
         let packed = kitchen.orders.get(&order).zip(kitchen.pizzas.get(&id));
         holding::watch_pizzas(
             kitchen,

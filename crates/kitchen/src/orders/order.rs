@@ -193,6 +193,12 @@ pub struct Order {
     /// The price of each different item when it was ordered. The items have no notes. Since rules version 10.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub prices: Vec<(Item, crate::dish::Price)>,
+    /// The destination, and the guest's phone number. Since rules version 11.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub handover: crate::handover::Handover,
+    /// True once the guest has been erased on request. Since rules version 11.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub is_erased: bool,
 }
 
 impl Order {

@@ -116,6 +116,8 @@ fn new_order(kitchen: &Kitchen, new: &NewOrder, assignment: Option<Assignment>, 
         reopened: None,
         allergy: new.allergy.clone(),
         prices: Vec::new(),
+        handover: new.handover.clone(),
+        is_erased: false,
     }
 }
 

@@ -12,6 +12,7 @@ use crate::access::Role;
 use crate::command::{Act, Command, Directive};
 use crate::ids::{AllergenId, Millis};
 use crate::message::{Denial, Detail, Message, OrderReason};
+use crate::orders::guests::GuestChange;
 use crate::rows::decode;
 use crate::{Archive, Decision, Entry, Kitchen, Reply, render_text};
 
@@ -221,6 +222,9 @@ fn describe(command: &Command) -> Option<Description> {
             Some(("decide_incident", format!("incidents/{incident}"), Some(describe_decision(decision))))
         }
         Command::ClaimIncident { incident } => plain("claim_incident", format!("incidents/{incident}")),
+        Command::ChangeGuests(GuestChange::Erase { order } | GuestChange::EraseForBackend { order }) => {
+            plain("erase_guest", format!("orders/{order}"))
+        }
         Command::RemakePizza { pizza, .. } => plain("remake_pizza", format!("pizzas/{pizza}")),
         Command::AddToken { new, .. } => {
             let detail = Detail::Token { name: new.name.clone(), role: new.role };
@@ -248,6 +252,8 @@ fn describe(command: &Command) -> Option<Description> {
         | Command::RecordClearReport { .. }
         | Command::RecordUnclearReport { .. }
         | Command::NoteStandstill { .. }
+        | Command::ChangeGuests(GuestChange::Expire { .. } | GuestChange::FollowChain { .. })
+        | Command::RecordPrinting(_)
         | Command::JudgeDevice { .. }
         | Command::DeadlinesDue
         | Command::FollowBackend(_) => None,

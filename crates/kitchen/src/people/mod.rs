@@ -67,6 +67,14 @@ impl Incidents {
         kept.into_iter().for_each(|incident| self.insert(incident));
     }
 
+    /// Removes a guest's words and allergens from the questions about their order.
+    pub(crate) fn erase_guest_of(&mut self, order: &crate::OrderId) {
+        let own = self.rows.values().filter(|incident| incident.question.find_concern().0 == Some(order));
+        for erased in Vec::from_iter(own.filter_map(|incident| crate::personal::erase_guest(incident).ok())) {
+            self.insert(erased);
+        }
+    }
+
     fn insert(&mut self, incident: Incident) {
         self.rows.insert(incident.id, incident);
     }

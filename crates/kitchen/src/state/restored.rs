@@ -37,6 +37,7 @@ impl Kitchen {
         self.locks.clear();
         self.removals.clear();
         self.sensors.clear();
+        self.printing.forget_labels();
         self.devices.forget_work();
         work::doubt_all_positions(self);
     }

@@ -120,10 +120,12 @@ enum RowKey {
     Counter,
     Ledger,
     IndexBacklog,
+    Guests,
+    Printing,
 }
 
 impl RowKey {
-    const ALL: [Self; 43] = [
+    const ALL: [Self; 45] = [
         Self::Meta,
         Self::Settings,
         Self::Recipe,
@@ -167,6 +169,8 @@ impl RowKey {
         Self::Counter,
         Self::Ledger,
         Self::IndexBacklog,
+        Self::Guests,
+        Self::Printing,
     ];
 
     fn byte(self) -> u8 {
@@ -214,6 +218,8 @@ impl RowKey {
             Self::Counter => b'Q',
             Self::Ledger => b'G',
             Self::IndexBacklog => b'X',
+            Self::Guests => b'T',
+            Self::Printing => b'V',
         }
     }
 }
@@ -310,6 +316,8 @@ macro_rules! each_table {
         $do!(Counter, counter);
         $do!(Ledger, ledger);
         $do!(IndexBacklog, index_backlog);
+        $do!(Guests, guests);
+        $do!(Printing, printing);
     };
 }
 

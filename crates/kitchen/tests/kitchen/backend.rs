@@ -34,6 +34,7 @@ fn news(line: &Line) -> Vec<String> {
         News::Starting { order, assignment } => format!("{order}/{assignment} STARTING"),
         News::Kitchen { status } => status.clone(),
         News::Escalation { device, .. } => device.to_string(),
+        News::Erased { order, .. } => format!("{order} erased"),
     };
     line.kitchen().feed().map(|o| word(&o.news)).collect()
 }

@@ -83,6 +83,7 @@ fn new_hours_hand_back_backend_orders_outside_them_and_keep_local_ones() {
         ready_wall: Some(ready_wall),
         late_ms: 0,
         receipt: String::new(),
+        handover: Default::default(),
     }));
     set_hours(&mut line, 0, 0);
     assert_eq!((line.end_of("theirs"), line.end_of("ours")), (Some(OrderStatus::Returned), None));

@@ -266,6 +266,7 @@ impl Line {
             late_ms: 0,
             receipt: String::new(),
             allergy: Default::default(),
+            handover: Default::default(),
         };
         let lease_until = self.now + 300_000;
         self.tenure(Command::FollowBackend(BackendAnswer { lease_until, ..BackendAnswer::default() }));

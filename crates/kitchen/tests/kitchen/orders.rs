@@ -158,6 +158,7 @@ fn orders_start_by_priority_and_then_by_promised_time() {
             promise_ms: Some(promise_ms),
             ticket: Default::default(),
             ready_wall: None,
+            handover: Default::default(),
         };
         line.request(Command::PlaceOrder(new));
     }

@@ -81,6 +81,7 @@ fn stopped_kitchen_hands_scheduled_order_back_to_backend_only_when_nearly_due() 
         ready_wall,
         late_ms: 0,
         receipt: String::new(),
+        handover: Default::default(),
     };
     line.tenure(Command::TakeAssignment(assigned));
     line.direct("oven1", Directive::Maintain);

@@ -168,6 +168,7 @@ fn order_that_arrives_overdue_from_backend_waits_for_decision() {
         ready_wall,
         late_ms,
         receipt: String::new(),
+        handover: Default::default(),
     };
     line.tenure(Command::TakeAssignment(assigned));
     line.pass(60_000);

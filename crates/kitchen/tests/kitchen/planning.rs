@@ -27,6 +27,7 @@ fn place(line: &mut Line, id: &str, items: &[&str], promise_ms: u64) -> Reply {
         promise_ms: Some(promise_ms),
         ticket: Default::default(),
         ready_wall: None,
+        handover: Default::default(),
     };
     line.request(Command::PlaceOrder(new))
 }

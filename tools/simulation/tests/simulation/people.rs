@@ -54,6 +54,7 @@ impl Simulation {
             promise_ms: None,
             ticket: Default::default(),
             ready_wall: None,
+            handover: Default::default(),
         };
         self.maybe_postpone(&mut new);
         self.orders.push(Placed { new, acknowledged: false });

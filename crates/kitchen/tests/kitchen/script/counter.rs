@@ -105,3 +105,29 @@ pub fn serve_family(line: &mut Line) {
     put(line, declare("genovese", &["gluten", "nuts"], &["milk", "nuts"]));
     answer_all(line);
 }
+
+pub fn label_and_erase(line: &mut Line) {
+    use crate::guests::{change_guests, cook_for_guest};
+    use crate::printing::{list_labels, record};
+    use brigade_kitchen::orders::printing::{PrintStep, PrinterFault};
+    if !line.supports(Rules::ERASED_GUESTS) {
+        return;
+    }
+    crate::allergies::put(line, crate::allergens::declare("bianca", &["gluten"], &[]));
+    line.configure(|settings| settings.label_printer = "printer".into());
+    for id in ["asks", "expires"] {
+        cook_for_guest(line, id);
+        let label = list_labels(line).remove(0);
+        let fault = PrintStep::Judge(Some(PrinterFault::PaperOut));
+        for step in [PrintStep::Begin(label.clone()), fault, PrintStep::End(label.pizza)] {
+            record(line, step);
+        }
+        change_guests(line, json!({ "erase": { "order": id } }));
+        crate::allergies::collect(line, id);
+    }
+    line.configure(|settings| settings.label_printer.clear());
+    change_guests(line, json!({ "erase": { "order": "asks" } }));
+    change_guests(line, json!({ "erase_for_backend": { "order": "thirsty" } }));
+    change_guests(line, json!({ "follow_chain": { "keep_days": 30 } }));
+    change_guests(line, json!({ "expire": { "orders": ["family", "allergic", "expires"], "upto": 3 } }));
+}

@@ -22,7 +22,7 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 35] = [
+const CHAPTERS: [fn(&mut Line); 36] = [
     people::set_up,
     people::manage_tokens_and_webhooks,
     people::enrol,
@@ -46,6 +46,7 @@ const CHAPTERS: [fn(&mut Line); 35] = [
     counter::remove_allergens,
     counter::serve_allergic_guests,
     counter::serve_family,
+    counter::label_and_erase,
     absence::leave_kitchen_alone,
     arms::stop_inside_ovens,
     recovery::recover_from_restarts,
