@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 
 use brigade_types::Item;
@@ -104,6 +104,26 @@ pub fn check_fields(
         }
         note => brigade_types::text::refuse_controls("staff_note", note.unwrap_or_default()),
     }
+}
+
+/// Like `Allergy::parse_name`, but also knows the words of the added languages.
+pub fn parse_allergen(name: &str) -> Result<Allergens, String> {
+    Allergy::parse_name(name).or_else(|why| crate::languages::find_allergen(name).map_or(Err(why), Allergy::parse_name))
+}
+
+/// Reads the field `avoid_allergens` of a request.
+pub fn read_avoided<'de, D: Deserializer<'de>>(input: D) -> Result<Allergens, D::Error> {
+    parse_allergens(Vec::deserialize(input)?)
+}
+
+/// Reads the field `avoid_by_item` of a request.
+pub fn read_avoided_by_item<'de, D: Deserializer<'de>>(input: D) -> Result<Vec<Allergens>, D::Error> {
+    Vec::<Vec<String>>::deserialize(input)?.into_iter().map(parse_allergens).collect()
+}
+
+fn parse_allergens<E: serde::de::Error>(names: Vec<String>) -> Result<Allergens, E> {
+    let parsed: Result<Vec<_>, _> = names.iter().map(|name| parse_allergen(name)).collect();
+    Ok(parsed.map_err(E::custom)?.into_iter().flatten().collect())
 }
 
 /// The schema of an entry in `avoid_allergens`.

@@ -15,6 +15,7 @@ pub mod hours;
 mod items;
 pub mod json;
 pub mod kitchen;
+pub mod languages;
 pub mod menu;
 pub mod menu_reading;
 mod message;

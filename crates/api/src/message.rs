@@ -6,11 +6,16 @@ use std::sync::LazyLock;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-static ENGLISH: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
+use crate::languages::Translation;
+
+/// Texts by key.
+pub(crate) type Texts = BTreeMap<String, String>;
+
+static ENGLISH: LazyLock<Texts> = LazyLock::new(|| {
     serde_json::from_str(include_str!("../../../assets/text/en.json")).expect("a test checks that the file is valid")
 });
 
-static GERMAN: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
+static GERMAN: LazyLock<Texts> = LazyLock::new(|| {
     serde_json::from_str(include_str!("../../../assets/text/de.json")).expect("a test checks that the file is valid")
 });
 
@@ -21,6 +26,21 @@ pub enum Language {
     #[default]
     En,
     De,
+}
+
+impl Language {
+    pub(crate) fn texts(self) -> &'static Texts {
+        match self {
+            Self::En => &ENGLISH,
+            Self::De => &GERMAN,
+        }
+    }
+}
+
+pub(crate) fn list_placeholders(text: &str) -> Vec<&str> {
+    let mut names: Vec<_> = text.split('{').skip(1).filter_map(|part| part.split('}').next()).collect();
+    names.sort_unstable();
+    names
 }
 
 /// A language-independent message. Its translations are in `/text/en.json` and `/text/de.json`.
@@ -52,15 +72,20 @@ impl Message {
     /// The value `variant` selects another wording: `KEY.VARIANT`, or else `variant.VARIANT`. The plain wording must be safe for a client that
     /// ignores this value.
     pub fn translate(&self, language: Language) -> String {
-        let texts = match language {
-            Language::En => &ENGLISH,
-            Language::De => &GERMAN,
-        };
+        self.fill(|key| language.texts().get(key))
+    }
+
+    /// Like `translate`, for any language, and with the owner's own texts.
+    pub fn say_in(&self, language: &Translation) -> String {
+        self.fill(|key| language.find_text(key))
+    }
+
+    fn fill<'t>(&self, find: impl Fn(&str) -> Option<&'t String>) -> String {
         let is_one = self.values.get("count").is_some_and(|count| count == "1");
-        let singular = texts.get(&format!("{}.one", self.key)).filter(|_| is_one);
-        let find_variant = |name| texts.get(&format!("{}.{name}", self.key)).or(texts.get(&format!("variant.{name}")));
+        let singular = find(&format!("{}.one", self.key)).filter(|_| is_one);
+        let find_variant = |name| find(&format!("{}.{name}", self.key)).or(find(&format!("variant.{name}")));
         let variant = self.values.get("variant").and_then(find_variant);
-        let mut parts = variant.or(singular).or(texts.get(&self.key)).unwrap_or(&self.key).split('{');
+        let mut parts = variant.or(singular).or(find(&self.key)).unwrap_or(&self.key).split('{');
         let start = parts.next().unwrap_or_default().to_owned();
         parts
             .filter_map(|part| part.split_once('}'))
@@ -88,12 +113,8 @@ mod tests {
     fn german_translation_is_complete_and_has_matching_placeholders() {
         let german: BTreeMap<String, String> =
             serde_json::from_str(include_str!("../../../assets/text/de.json")).unwrap();
-        let list_placeholders = |(key, text): (&String, &String)| {
-            let mut names: Vec<_> = text.split('{').skip(1).filter_map(|part| part.split('}').next()).collect();
-            names.sort_unstable();
-            format!("{key}: {names:?}")
-        };
-        let (english, german) = (ENGLISH.iter().map(list_placeholders), german.iter().map(list_placeholders));
+        let describe = |(key, text): (&String, &String)| format!("{key}: {:?}", list_placeholders(text));
+        let (english, german) = (ENGLISH.iter().map(describe), german.iter().map(describe));
         assert_eq!(english.len(), german.len());
         english.zip(german).for_each(|(english, german)| assert_eq!(english, german));
     }

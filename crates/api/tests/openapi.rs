@@ -159,7 +159,7 @@ fn read_all_samples(content: Content) -> Vec<(Value, Value)> {
 
 /// Removes the fields that the released types lack, because those types can't gain one. Clients read them from the JSON.
 fn remove_later_fields(value: Value) -> Value {
-    const LATER: [&str; 12] = [
+    const LATER: [&str; 15] = [
         "allergy",
         "requested_allergens",
         "allergen_details",
@@ -172,6 +172,9 @@ fn remove_later_fields(value: Value) -> Value {
         "free_of",
         "option_free_of",
         "allergen_law",
+        "destination",
+        "table",
+        "phone",
     ];
     match value {
         Value::Array(values) => values.into_iter().map(remove_later_fields).collect(),

@@ -98,6 +98,14 @@ declare! {
     }
 }
 
+/// Returns the new time of an edit: None to keep it, and `Some(None)` for as soon as possible.
+pub fn choose_time(ready_at: Option<Option<Timestamp>>, asap: bool) -> Result<Option<Option<Timestamp>>, &'static str> {
+    match ready_at {
+        Some(Some(_)) if asap => Err("ready_at and asap are mutually exclusive: send only one"),
+        _ => Ok(ready_at.or(asap.then_some(None))),
+    }
+}
+
 /// A request to remake or write off a bad pizza. The person's name and reason are recorded with the pizza.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]

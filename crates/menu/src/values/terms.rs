@@ -19,7 +19,7 @@ const ENDINGS: [&str; 3] = ["erzeugnisse", "produkte", "eiweiss"];
 /// Shorter names start too many other words, such as "Eis" and "eggplant".
 const STEM_CHARS_MIN: usize = 4;
 /// Maximum number of words in a name.
-const WORDS_MAX: usize = 3;
+const WORDS_MAX: usize = 5;
 
 /// The meaning of some words.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,7 +50,10 @@ impl Term {
         let words = fold(written);
         let stem = ENDINGS.iter().find_map(|ending| words.strip_suffix(ending)).filter(|stem| !stem.is_empty());
         let stem = stem.unwrap_or(&words).replace("ae", "a").replace("oe", "o").replace("ue", "u");
-        Some(match TERMS.get(words.as_str()).or_else(|| TERMS.get(stem.as_str()))? {
+        let Some(known) = TERMS.get(words.as_str()).or_else(|| TERMS.get(stem.as_str())) else {
+            return brigade_api::languages::find_allergen(written).map(Self::Allergen);
+        };
+        Some(match known {
             Self::Part(tags, _) => Self::Part(tags, format!("{:.40}", written.to_lowercase())),
             other => other.clone(),
         })
