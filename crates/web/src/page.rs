@@ -40,8 +40,10 @@ pub const DESIGN: &[File] = assets![
     "brigade.css",
     "icon.svg",
     "manifest.webmanifest",
+    "page/alarm/awake.js",
     "page/dom.js",
     "page/statement.js",
+    "page/steady.js",
     "page/text.js",
     "page/ticket.js",
     "page/words.js",
@@ -65,6 +67,7 @@ pub const ORDERING: &[File] = assets![
     "page/counter/dishes.js",
     "page/counter/form.js",
     "page/counter/guard.js",
+    "page/counter/handover.js",
     "page/counter/kept.js",
     "page/counter/line.js",
     "page/counter/wishes.js",
@@ -85,6 +88,7 @@ pub const ORDERING: &[File] = assets![
     "page/editor/view.js",
     "page/failure.js",
     "page/fields.js",
+    "page/finder.js",
     "page/guest.js",
     "page/items.js",
     "page/modal.js",
@@ -103,7 +107,8 @@ pub fn format_policy(sources: &str) -> String {
 /// Returns a router with a route for each file. `list_sources` returns the other origins that the pages may connect to (see
 /// `format_policy`).
 pub fn route_files<S: Clone + Send + Sync + 'static>(files: &[&[File]], list_sources: fn(&S) -> String) -> Router<S> {
-    files.concat().into_iter().fold(Router::new(), |router, file| {
+    let languages = Router::new().route(crate::languages::PATH, get(crate::languages::serve));
+    files.concat().into_iter().fold(languages, |router, file| {
         let serve = async move |state: axum::extract::State<S>, headers: HeaderMap| {
             file.serve(&headers, || list_sources(&state))
         };
