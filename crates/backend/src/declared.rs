@@ -1,4 +1,4 @@
-//! What each key of the backend's configuration is. See `brigade_net::config_keys`.
+//! Declares each key of the backend's configuration. See `brigade_net::config_keys`.
 
 use brigade_net::config_keys::Key;
 
@@ -41,6 +41,7 @@ pub const DECLARED: &[Key] = &[
     Key::shared("requests_per_s"),
     Key::shared("serverless"),
     Key::shared("site.day_starts_at"),
+    Key::shared("site.language_files.*").file(),
     Key::shared("site.time_zone"),
     Key::shared("started_fail_ms"),
     Key::shared("started_policy"),

@@ -59,8 +59,7 @@ impl Housekeeping {
         let logs_ms = options.logs_keep_hours * HOUR_MS;
         self.core.store().write(move |c| Box::pin(prune_small_tables(c, logs_ms, wall))).await?;
         // A refused import contains the guest's data.
-        let import_days =
-            [options.guests_keep_days, options.orders_keep_days].into_iter().filter(|days| *days > 0).min();
+        let import_days = options.find_guests_keep_days();
         let batches: [(u64, Batch); 4] = [
             (import_days.unwrap_or(0) * DAY_MS, |c, wall| Box::pin(store::delete_old_imports(c, wall))),
             (logs_ms, |c, wall| Box::pin(store::delete_old_logs(c, wall))),

@@ -85,6 +85,7 @@ impl Backend {
         wall_clock: Clock,
         stop: CancellationToken,
     ) -> Result<Self, Error> {
+        brigade_web::languages::install(&options.site.language_files);
         let store = Store::open(&options).await?;
         let webhook_sender = Arc::new(Sender::new(options.webhooks.clone()).map_err(Error::WebhookAuthority)?);
         let backend = Self::assemble(Arc::new(Core::new(options, store, clock, wall_clock)), webhook_sender, stop);

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use brigade_protocol::Millis;
 use brigade_web::access::{FAILURES_PER_MIN, REQUESTS_PER_S, token};
 use brigade_web::calendar::Calendar;
+use brigade_web::languages::{self, LanguageFiles};
 use brigade_web::telemetry;
 
 use crate::import::{Mapping, Platform};
@@ -96,11 +97,14 @@ pub struct SiteOptions {
     pub time_zone: String,
     /// Local time at which a business day begins, as `HH:MM`.
     pub day_starts_at: String,
+    /// The owner's own languages and texts.
+    #[serde(skip_serializing_if = "LanguageFiles::is_empty")]
+    pub language_files: LanguageFiles,
 }
 
 impl Default for SiteOptions {
     fn default() -> Self {
-        Self { time_zone: "UTC".to_owned(), day_starts_at: "00:00".to_owned() }
+        Self { time_zone: "UTC".to_owned(), day_starts_at: "00:00".to_owned(), language_files: LanguageFiles::new() }
     }
 }
 
@@ -192,6 +196,11 @@ impl Default for Options {
 }
 
 impl Options {
+    /// Returns the time after which no closed order has its guest, whether it is erased or deleted.
+    pub(crate) fn find_guests_keep_days(&self) -> Option<u64> {
+        [self.guests_keep_days, self.orders_keep_days].into_iter().filter(|days| *days > 0).min()
+    }
+
     /// Returns an error message for each invalid value. Each message names the configuration key.
     pub fn faults(&self) -> Vec<String> {
         let ranges = [
@@ -216,6 +225,7 @@ impl Options {
         let out = ranges.into_iter().filter(|(_, value, min, max)| !(min..=max).contains(&value));
         let mut faults: Vec<String> =
             out.map(|(key, value, min, max)| format!("{key} is {value}: use {min} to {max}")).collect();
+        faults.extend(languages::list_faults(&self.site.language_files));
         faults.extend(Calendar::new(&self.site.time_zone, &self.site.day_starts_at).err());
         faults.extend(self.backup.dir.as_ref().and_then(|dir| brigade_net::input::find_tilde("backup.dir", dir)));
         for (platform, mapping) in &self.imports {

@@ -18,12 +18,13 @@ const ON_ONE_KITCHEN: [&str; 6] = [
 ];
 
 /// Operations whose handlers keep to the group, or that reveal nothing about any kitchen.
-const FILTERED: [&str; 22] = [
+const FILTERED: [&str; 23] = [
     "acknowledge_escalation",
     "cancel_order",
     "change_order",
     "decide_order",
     "edit_order",
+    "erase_guest",
     "export_order",
     "export_orders",
     "finish_kitchen_upgrades",

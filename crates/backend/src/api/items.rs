@@ -11,11 +11,12 @@ use utoipa::ToSchema;
 use crate::orders::new_order::NewOrder;
 use crate::store::{AuditEntry, OrderRow};
 use crate::{Backend, OrderEdit};
-use brigade_api::allergy::check_fields;
+use brigade_api::allergy::{check_fields, read_avoided, read_avoided_by_item};
 use brigade_api::backend::order::ItemsBody;
 use brigade_api::fields::read_nullable;
+use brigade_api::kitchen::placing::choose_time;
 use brigade_protocol as protocol;
-use brigade_protocol::allergens::{Allergy, Conflict, read_avoided, read_avoided_by_item};
+use brigade_protocol::allergens::{Allergy, Conflict};
 use brigade_protocol::dish::Allergens;
 use brigade_protocol::item::{Item, read_optional_items};
 use brigade_types::text::read_optional_line;
@@ -81,6 +82,9 @@ brigade_api::define_edit_body! {
     #[serde(default)]
     #[schema(min_length = 1, max_length = 300)]
     staff_note: Option<String>,
+    /// Make a scheduled order as soon as possible. This has the same effect as null for `ready_at`.
+    #[serde(default)]
+    asap: bool,
 }
 
 /// `PATCH /v1/orders/{id}`: asks the kitchen to edit the time, the note, the allergy or the items of an order.
@@ -114,6 +118,7 @@ pub async fn edit(
     Json(body): Json<EditBody>,
 ) -> Result<(StatusCode, JsonBody<OrderView>), Problem> {
     let EditBody { items, note, ready_at, avoid_by_item, accepted_conflicts, staff_note, .. } = body;
+    let ready_at = choose_time(ready_at, body.asap).map_err(|why| Problem::new(Kind::Invalid, why))?;
     let note_fault = note.as_deref().and_then(|note| protocol::item::check_note(note).err());
     if let Some(fault) = note_fault.or_else(|| NewOrder::find_item_fault(items.as_ref()?)) {
         return Err(Problem::new(Kind::Invalid, fault));

@@ -14,6 +14,7 @@ use crate::orders::order::State as OrderState;
 use crate::store::{OrderFilter, OrderRow};
 use brigade_protocol as protocol;
 use brigade_web::page_limit;
+use brigade_web::search::Search;
 use brigade_web::timestamp::Moment;
 
 use super::extract::{Client, Query};
@@ -22,6 +23,8 @@ use super::views::{OrderPage, OrderView};
 
 /// Maximum number of orders in one page.
 const LIMIT_MAX: usize = 500;
+/// Maximum number of orders that one request searches.
+const SEARCHED_MAX: usize = 5_000;
 
 /// Query parameters `?status=open&kitchen=k1&limit=50&cursor=…`.
 #[derive(Clone, Debug, Default, Deserialize, IntoParams)]
@@ -35,6 +38,10 @@ pub struct ListQuery {
         pattern = "^(all|open|ended|new|in_progress|completed|waiting|assigned|accepted|starting|ready|collected|cancelled|failed)$"
     )]
     status: Option<String>,
+    /// Return only orders with this number, ID or reference, or with these words in the guest's name or phone number.
+    #[serde(default)]
+    #[param(max_length = 100)]
+    search: Option<String>,
     /// Return only this kitchen's orders.
     #[serde(default)]
     #[param(value_type = Option<protocol::Id>)]
@@ -56,6 +63,8 @@ pub struct ListQuery {
 }
 
 /// `GET /v1/orders`: lists orders in pages, newest first. Clients see only their own orders.
+///
+/// With `search`, a page may have fewer orders than `limit`, or none, even if more follow. Continue until `next` is null.
 #[utoipa::path(
     get,
     path = "/v1/orders",
@@ -71,12 +80,43 @@ pub async fn list(
 ) -> Result<JsonBody<OrderPage>, Problem> {
     let limit = page_limit(query.limit, 50, LIMIT_MAX)?;
     let filter = query.to_filter(&backend, &client, limit)?;
-    let rows = backend.store().orders(&filter).await?;
+    let (rows, next) = search_orders(&backend, filter, &query.to_search()?).await?;
     if rows.iter().any(OrderRow::has_allergy) {
         backend.routing.load_details().await;
     }
-    let next = rows.last().filter(|_| rows.len() == limit).map(cursor);
     Ok(JsonBody(OrderPage { items: rows.iter().map(|row| OrderView::of(row, &backend)).collect(), next }))
+}
+
+/// Returns a page, and the cursor of the next one.
+async fn search_orders(
+    backend: &Backend,
+    mut filter: OrderFilter,
+    search: &Search,
+) -> Result<(Vec<OrderRow>, Option<String>), Problem> {
+    let limit = filter.limit as usize;
+    filter.limit = if search.is_empty() { filter.limit } else { LIMIT_MAX as u32 };
+    let mut found = Vec::new();
+    let mut searched = 0;
+    loop {
+        let rows = backend.store().orders(&filter).await?;
+        let has_more = rows.len() == filter.limit as usize;
+        for row in rows {
+            let next = cursor(&row);
+            filter.before = Some((row.placed_wall, row.id.clone()));
+            found.extend(Some(row).filter(|row| is_match(search, row)));
+            searched += 1;
+            if found.len() == limit || searched == SEARCHED_MAX {
+                return Ok((found, Some(next)));
+            }
+        }
+        if !has_more {
+            return Ok((found, None));
+        }
+    }
+}
+
+fn is_match(search: &Search, row: &OrderRow) -> bool {
+    search.matches(row.id.as_str(), row.find_daily_number(), &row.body.ticket(), &row.amendment.handover.phone)
 }
 
 /// `GET /v1/exports/orders`: streams all matching orders, newest first, with one JSON object per line.
@@ -97,6 +137,7 @@ pub async fn export(
     Query(query): Query<ListQuery>,
 ) -> Result<Response, Problem> {
     let mut filter = query.to_filter(&backend, &client, LIMIT_MAX)?;
+    let search = query.to_search()?;
     let place = backend.limits.streams.take(client.key());
     let place = place
         .ok_or_else(|| Problem::new(Kind::TooManyStreams, "this token has too many streams: use the list instead"))?;
@@ -107,7 +148,7 @@ pub async fn export(
         while let Some(last) = rows.last() {
             filter.before = Some((last.placed_wall, last.id.clone()));
             let write_line = |row| serde_json::to_string(&OrderView::of(row, &backend)).unwrap_or_default() + "\n";
-            yield Ok(rows.iter().map(write_line).collect::<String>());
+            yield Ok(rows.iter().filter(|row| is_match(&search, row)).map(write_line).collect::<String>());
             match (backend.store().orders(&filter).await, backend.tokens.is_still_valid(&client).await) {
                 (Ok(next), Ok(true)) => rows = next,
                 _ => {
@@ -121,6 +162,10 @@ pub async fn export(
 }
 
 impl ListQuery {
+    fn to_search(&self) -> Result<Search, Problem> {
+        Search::parse(self.search.as_deref()).map_err(|why| Problem::new(Kind::BadQuery, why))
+    }
+
     fn to_filter(&self, backend: &Backend, client: &Caller, limit: usize) -> Result<OrderFilter, Problem> {
         let (from, to) = backend.options().site.to_calendar().parse_period(self.from.as_deref(), self.to.as_deref())?;
         Ok(OrderFilter {

@@ -7,6 +7,7 @@
 mod audit;
 mod describe;
 mod edge;
+mod erasure;
 mod escalations;
 mod exchange;
 mod extract;
@@ -43,11 +44,14 @@ mod webhooks;
 
 use std::sync::Arc;
 
+use axum::extract::RawQuery;
 use axum::{Router, middleware};
 use utoipa::OpenApi;
 use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityScheme};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
+
+use brigade_web::select_description;
 
 use super::Backend;
 use problems::{Kind, Problem};
@@ -85,7 +89,12 @@ impl Backend {
         let actions = Arc::new(requester::Actions::of(description));
         router
             .route_layer(middleware::from_fn_with_state((self.clone(), actions), guard::guard))
-            .route("/openapi.json", axum::routing::get(move || health::openapi(json.clone())))
+            .route(
+                "/openapi.json",
+                axum::routing::get(move |RawQuery(query)| {
+                    health::openapi(select_description(json.clone(), query.as_deref()))
+                }),
+            )
             .merge(page::files())
             .fallback(unknown_route)
             .method_not_allowed_fallback(method_not_allowed)
@@ -105,6 +114,7 @@ fn described() -> OpenApiRouter<Backend> {
         .routes(routes!(guest::issue_link))
         .routes(routes!(guest::show))
         .routes(routes!(orders::decide))
+        .routes(routes!(erasure::erase))
         .routes(routes!(follow::events))
         .routes(routes!(orders::quote))
         .routes(routes!(imports::import))

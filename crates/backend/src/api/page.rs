@@ -24,6 +24,7 @@ const OFFICE: &[File] = brigade_web::assets![
     "page/office/lists.js",
     "page/office/log.js",
     "page/office/menu.js",
+    "page/office/order.js",
     "page/office/ordering.js",
     "page/office/overview.js",
     "page/office/rollouts.js",

@@ -17,6 +17,7 @@ use brigade_api::backend::order::Failure;
 use brigade_api::hours::HoursView;
 use brigade_protocol::exchange::Report;
 use brigade_protocol::{Id, Item};
+use brigade_types::handover::Destination;
 use brigade_web::rfc3339;
 
 brigade_api::define_backend_order_views! {
@@ -29,6 +30,15 @@ brigade_api::define_backend_order_views! {
     /// Notes by staff, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub staff_notes: Vec<String>,
+    /// How the order reaches its guest. Omitted if it does not say.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub destination: Option<Destination>,
+    /// Name or number of the table.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub table: String,
+    /// The guest's phone number.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub phone: String,
 }
 
 impl OrderView {
@@ -68,6 +78,9 @@ impl OrderView {
             placed_at: rfc3339(row.placed_wall),
             changed_at: rfc3339(row.changed_wall),
             allergy: describe_allergy(row, backend),
+            destination: row.amendment.handover.destination,
+            table: row.amendment.handover.table.clone(),
+            phone: row.amendment.handover.phone.clone(),
             staff_notes: row
                 .amendment
                 .allergy

@@ -161,6 +161,7 @@ async fn absorb(
         intake.release_stranded(connection).await?;
         outcomes::apply_all(connection, &mut intake).await?;
     }
+    intake.take_erasures(connection).await?;
     intake.store_logs(connection).await?;
     intake.tally_day(connection, counted).await?;
     intake.note_configuration(connection).await?;

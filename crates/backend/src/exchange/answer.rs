@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use brigade_kitchen::Rules;
 use brigade_protocol::Id;
-use brigade_protocol::envelope::{AnswerEnvelope, OrderAllergy, RequestEnvelope};
+use brigade_protocol::envelope::{AnswerEnvelope, OrderAllergy, OrderHandover, RequestEnvelope};
 use brigade_protocol::exchange::{Assignment, Cancellation, Configuration, ExchangeAnswer, Held};
 
 use super::Exchange;
@@ -51,7 +51,12 @@ impl Exchange {
         if own.iter().any(|row| is_stranded(row, keeps_allergies, wall)) {
             self.sessions.end(kitchen);
         }
-        AnswerEnvelope::new(answer, allergies)
+        let assigned: BTreeSet<&Id> = answer.assignments.iter().map(|assignment| &assignment.order).collect();
+        let assigned = own.iter().filter(|row| assigned.contains(&row.id));
+        let handovers = Vec::from_iter(assigned.filter_map(|row| OrderHandover::of(&row.id, &row.amendment.handover)));
+        let mut envelope = AnswerEnvelope::new(answer, allergies);
+        envelope.handovers = Some(handovers).filter(|handovers| !handovers.is_empty());
+        envelope
     }
 
     /// Like `instruct`, but reads the orders.
@@ -136,7 +141,8 @@ fn limit_size<'a, T: serde::Serialize>(
     let take = |(instruction, row): (T, &OrderRow)| {
         let mut allergy = OrderAllergy::collect([(as_held(row), row.to_allergy())]);
         allergy.retain(|entry| !allergies.contains(entry));
-        bytes += serde_json::to_vec(&(&instruction, &allergy)).map_or(0, |json| json.len());
+        bytes += serde_json::to_vec(&(&instruction, &allergy, &row.id, &row.amendment.handover))
+            .map_or(0, |json| json.len());
         (bytes <= bytes_max).then(|| {
             allergies.extend(allergy);
             instruction

@@ -9,6 +9,7 @@ mod allergies;
 mod answer;
 pub(crate) mod bulletins;
 mod checking;
+mod guests;
 mod outcomes;
 pub(crate) mod poll;
 mod recalling;
@@ -44,6 +45,9 @@ const POLL_AFTER_MS: Millis = 2_000;
 pub(crate) const WAIT_MS_MAX: Millis = 1_000;
 /// Delay of an answer that leaves outcomes unacknowledged on purpose. The kitchen sends them again at once.
 const HOLD_BACK: Duration = Duration::from_millis(300);
+
+/// Maximum number of erasures in one answer.
+const ERASURES_MAX: usize = 100;
 
 /// Why an exchange failed.
 #[derive(Debug, thiserror::Error)]
@@ -130,7 +134,13 @@ impl Exchange {
             ..answer.message
         };
         let mut envelope = AnswerEnvelope::new(message, answer.allergies);
-        envelope.ordered_rules = self.kitchens.directory().row(kitchen).and_then(|row| row.ordered_rules);
+        envelope.handovers = answer.handovers;
+        envelope.guests_keep_days = self.core.options().find_guests_keep_days();
+        if let Some(row) = self.kitchens.directory().row(kitchen) {
+            let erasures = Vec::from_iter(row.erasures.pending.iter().take(ERASURES_MAX).cloned());
+            envelope.erasures = Some(erasures).filter(|orders| !orders.is_empty());
+            envelope.ordered_rules = row.ordered_rules;
+        }
         Ok(envelope)
     }
 

@@ -58,7 +58,8 @@ async fn begin_series(connection: &mut Connection, intake: &mut Intake) -> Resul
     (ledger.series, ledger.cursor, ledger.logs_cursor, ledger.recall) =
         (request.series.to_string(), request.first - 1, 0, None);
     intake.changed.extend(crate::orders::confirming::repeat_changes(connection, kitchen, intake.wall).await?);
-    Ok(request.first > 1)
+    intake.change_erasures(connection, store::Erasures::repeat).await?;
+    Ok(intake.request.first > 1)
 }
 
 /// Skips outcomes that the kitchen has deleted, because they were acknowledged, although the database lacks them. Returns true if there
@@ -139,6 +140,7 @@ async fn adopt_all(connection: &mut Connection, intake: &mut Intake, orders: &[R
         intake
             .take_allergy(connection, Held { order: order.order.clone(), assignment: order.assignment }, true)
             .await?;
+        intake.take_handover(connection, &order.order).await?;
     }
     Ok(())
 }

@@ -3,11 +3,14 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use brigade_types::handover::Destination;
 use brigade_types::item::NOTE_CHARS_MAX;
 
 use super::line::{Line, Modifier, refuse_group};
 use super::mapping::{ForeignOrder, clean_text};
-use super::{Group, Import, ImportError, Intent, Mapping, StatusUpdate, read_id, read_part, read_time, refuse};
+use super::{
+    Group, Import, ImportError, Intent, Mapping, StatusUpdate, read_id, read_label, read_part, read_time, refuse,
+};
 use crate::orders::order::State;
 
 /// The `productType` of a product. Modifiers and groups of modifiers have other types.
@@ -60,12 +63,28 @@ pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportEr
             reference: key.clone(),
             number: order.channel_order_display_id.unwrap_or_default(),
             guest_name: customer.name,
+            destination: match payload["orderType"].as_u64() {
+                // 4 is a pickup at the kerb.
+                Some(1 | 4) => Some(Destination::Pickup),
+                Some(2) => Some(Destination::Delivery),
+                Some(3) => Some(Destination::Table),
+                _ => None,
+            },
+            table: read_label(&payload["table"]),
+            phone: read_phone(&payload["customer"]),
             note: Some(order.note.into_iter().chain(customer.note).collect::<Vec<_>>().join(" ")),
             ready_wall: if order.delivery_is_asap == Some(true) { None } else { read_due_time(payload, mapping)? },
             lines: list_all_lines(&read_part::<Vec<Product>>(&payload["items"], "items")?, 1, "", mapping)?,
         })?,
     };
     Ok(Import { key, intent })
+}
+
+/// A platform that hides the guest's number connects the call only with the access code.
+fn read_phone(customer: &Value) -> Option<String> {
+    let phone = read_label(&customer["phoneNumber"])?;
+    let code = read_label(&customer["phoneAccessCode"]).filter(|code| !code.is_empty());
+    Some(code.map_or_else(|| phone.clone(), |code| format!("{phone}, code {code}")))
 }
 
 /// Returns when the guest or the courier comes for the food.

@@ -10,6 +10,7 @@ use serde_json::json;
 use brigade_types::Millis;
 use brigade_types::allergens::Allergy;
 use brigade_types::allergens::words::read_note;
+use brigade_types::handover::{Destination, PHONE_CHARS_MAX, TABLE_CHARS_MAX};
 use brigade_types::ids::{OptionId, RecipeId};
 use brigade_types::item::{Choice, NOTE_CHARS_MAX};
 use brigade_types::text::{clean_line, is_control};
@@ -61,6 +62,9 @@ pub(super) struct ForeignOrder {
     pub reference: String,
     pub number: String,
     pub guest_name: Option<String>,
+    pub destination: Option<Destination>,
+    pub table: Option<String>,
+    pub phone: Option<String>,
     pub note: Option<String>,
     /// Time at which the food must be ready. None means as soon as possible.
     pub ready_wall: Option<u64>,
@@ -98,12 +102,18 @@ impl Mapping {
         allergy.read_notes(&format!("{note:.NOTE_CHARS_MAX$}"), &items);
         // Long names are truncated. Long notes are rejected instead, because a note may mention an allergy.
         let shorten = |text: Option<&str>, max| clean_text(text).chars().take(max).collect::<String>();
+        let table = order.table.filter(|_| order.destination.is_none_or(|it| it == Destination::Table));
+        let phone =
+            Some(shorten(order.phone.as_deref(), PHONE_CHARS_MAX)).filter(|phone| phone.contains(char::is_numeric));
         Ok(Intent::Place(serde_json::from_value(json!({
             "items": items,
             "avoid_allergens": allergy.avoid,
             "note": note,
             "display_number": shorten(Some(&order.number), 16),
             "guest_name": shorten(order.guest_name.as_deref(), 100),
+            "destination": order.destination,
+            "table": shorten(table.as_deref(), TABLE_CHARS_MAX),
+            "phone": phone.unwrap_or_default(),
             "reference": order.reference,
             "ready_at": order.ready_wall.map(Timestamp),
         }))?))

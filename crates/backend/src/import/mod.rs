@@ -146,9 +146,14 @@ fn read_time(object: &Value, field: &str) -> Result<Option<u64>, ImportError> {
     Ok(read_part::<Option<brigade_web::Timestamp>>(time, field)?.map(|time| time.0))
 }
 
+/// Reads a text or a number. Anything else is none, because an order must not be refused for a detail.
+fn read_label(value: &Value) -> Option<String> {
+    value.as_str().map(str::to_owned).or_else(|| value.as_u64().map(|number| number.to_string()))
+}
+
 /// Reads an ID, which may be a text or a number.
 fn read_id(object: &Value, field: &str) -> Result<String, ImportError> {
-    let id = object[field].as_str().map(str::to_owned).or_else(|| object[field].as_u64().map(|id| id.to_string()));
+    let id = read_label(&object[field]);
     let id = id.ok_or_else(|| refuse(format!("the field `{field}` is missing: send the platform's whole order")))?;
     check_key(&id).map(str::to_owned).map_err(|why| refuse(format!("{field}: {why}")))
 }

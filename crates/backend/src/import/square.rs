@@ -3,6 +3,8 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use brigade_types::handover::Destination;
+
 use super::groups::is_question;
 use super::line::{self, Line};
 use super::mapping::ForeignOrder;
@@ -68,9 +70,10 @@ struct Details {
     note: Option<String>,
 }
 
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
 struct Recipient {
     display_name: Option<String>,
+    phone_number: Option<String>,
 }
 
 pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportError> {
@@ -148,13 +151,20 @@ fn convert_order(mut order: Order, payload: &Value, mapping: &Mapping) -> Result
         ));
     }
     let details = pickup_details.or(delivery_details).or(in_store_details).or(shipment_details).unwrap_or_default();
-
+    let recipient = details.recipient.unwrap_or_default();
     // Ignore long references: some shops use a UUID, which staff can't call out as an order number.
     let short_reference = order.reference_id.filter(|reference| reference.len() <= 16);
     Ok(ForeignOrder {
         reference: read_reference(payload)?,
         number: order.ticket_name.or(short_reference).unwrap_or_else(|| format!("{:.4}", order.id)),
-        guest_name: details.recipient.and_then(|recipient| recipient.display_name),
+        guest_name: recipient.display_name,
+        destination: match r#type.as_deref() {
+            Some("PICKUP") => Some(Destination::Pickup),
+            Some("DELIVERY" | "SHIPMENT") => Some(Destination::Delivery),
+            _ => None,
+        },
+        table: None,
+        phone: recipient.phone_number,
         note: details.note,
         ready_wall: if details.schedule_type.as_deref() == Some("ASAP") {
             None

@@ -6,9 +6,11 @@ use jiff::civil::DateTime;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use brigade_types::handover::Destination;
+
 use super::line::{Line, Modifier};
 use super::mapping::ForeignOrder;
-use super::{Import, ImportError, Intent, Mapping, StatusUpdate, read_id, read_part, read_time, refuse};
+use super::{Import, ImportError, Intent, Mapping, StatusUpdate, read_id, read_label, read_part, read_time, refuse};
 use crate::orders::order::State;
 
 /// An empty array in PHP's serialization format.
@@ -123,6 +125,12 @@ pub fn find_parts(payload: &Value) -> Result<Parts<'_>, ImportError> {
 
 pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportError> {
     let Parts { id, order, menus, paths: [order_path, menus_path] } = find_parts(payload)?;
+    let destination = match order["order_type"].as_str() {
+        Some("collection") => Some(Destination::Pickup),
+        Some("delivery") => Some(Destination::Delivery),
+        _ => None,
+    };
+    let phone = read_label(&order["telephone"]);
     let (key, order, statuses) =
         (format!("tastyigniter/{id}"), read_part::<Order>(order, order_path)?, &mapping.statuses);
     let intent = match (order.status_id, order.processed) {
@@ -133,6 +141,9 @@ pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportEr
             reference: key.clone(),
             number: id,
             guest_name: Some(format!("{} {}", order.first_name, order.last_name)),
+            destination,
+            table: None,
+            phone,
             ready_wall: (order.order_time_is_asap != Some(true))
                 .then(|| read_due_time(payload, mapping))
                 .transpose()?,

@@ -155,11 +155,14 @@ async fn insert(
         display_number,
         guest_name,
         reference,
-        // The allergy is not part of the account. The same transaction adds it.
+        // The allergy and the handover are not part of the account. The same transaction adds them.
         avoid_allergens: Default::default(),
         accept_allergen_conflicts: false,
         avoid_by_item: Vec::new(),
         accepted_conflicts: Default::default(),
+        destination: None,
+        table: String::new(),
+        phone: String::new(),
     };
     let mut row = OrderRow::new(recalled.order.clone(), body, owner, standing, placed_wall);
     row.amendment.number = recalled.answered;

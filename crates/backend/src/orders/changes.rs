@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use brigade_protocol::Item;
 use brigade_protocol::allergens::{Acceptance, Allergy};
 use brigade_protocol::dish::{Allergens, Price};
+use brigade_types::handover::Handover;
 use brigade_types::ticket::OrderDetails;
 
 pub(super) const STALE: &str = "its items differ from previous_items, so read the order again";
@@ -76,6 +77,12 @@ pub struct Amendment {
     /// The price of each different item when it was ordered. The items have no notes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub prices: Vec<(Item, Price)>,
+    /// It is not in the order's body, because an instance of an earlier release can't read a body with unknown fields.
+    #[serde(skip_serializing_if = "Handover::is_empty")]
+    pub handover: Handover,
+    /// True once the guest has been erased on request.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_erased: bool,
 }
 
 fn is_zero(number: &u64) -> bool {

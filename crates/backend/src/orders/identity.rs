@@ -66,6 +66,7 @@ fn find_difference(row: &OrderRow, retry: &NewOrder, age_ms: u64) -> Option<&'st
         |_: &&str| original.is_none_or(|o| first.with_details(o).find_difference(&again, age_ms).is_some());
     let field = first.find_difference(&again, age_ms).filter(differs_from_original);
     field
+        .or(row.amendment.handover.find_difference(&retry.to_handover()))
         .or((row.body.place != retry.place).then_some("place"))
         .or((row.body.kitchen != retry.kitchen).then_some("kitchen"))
         .or((!row.includes_allergy_of(retry)).then_some("avoid_allergens"))

@@ -153,6 +153,10 @@ impl Orders {
         body: NewOrder,
         entry: AuditEntry,
     ) -> Result<OrderRow, ImportRefusal> {
+        // The message would otherwise be kept as a refused import, with the guest in it.
+        if row.amendment.is_erased {
+            return Ok(row);
+        }
         let (order, state) = (row.id.clone(), row.standing.state);
         if row.body.kitchen.as_ref().zip(source.find_kitchen()).is_some_and(|(before, now)| before != now) {
             return Err(PlaceError::Differs { order, state, field: "kitchen" }.into());

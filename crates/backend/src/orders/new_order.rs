@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use brigade_api::allergy::check_fields;
-use brigade_protocol::allergens::{Allergy, Conflict, read_avoided, read_avoided_by_item};
+use brigade_api::allergy::{check_fields, read_avoided, read_avoided_by_item};
+use brigade_protocol::allergens::{Allergy, Conflict};
 use brigade_protocol::dish::Allergens;
 use brigade_protocol::{Id, Item, Millis, item};
+use brigade_types::handover::{Destination, Handover};
 use brigade_types::text::read_line;
 use brigade_types::ticket::{OrderDetails, Ticket};
 use brigade_web::Timestamp;
@@ -80,6 +81,17 @@ pub struct NewOrder {
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     #[schema(value_type = Vec<Conflict>)]
     pub accepted_conflicts: BTreeSet<Conflict>,
+    /// How the order reaches its guest.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub destination: Option<Destination>,
+    /// Name or number of the table. It implies the destination `table`.
+    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 16)]
+    pub table: String,
+    /// The guest's phone number. It is on no label, and not on the guest's page.
+    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 40)]
+    pub phone: String,
 }
 
 fn half_an_hour() -> Millis {
@@ -96,6 +108,7 @@ impl NewOrder {
             return Some(format!("promise_ms is {}: use 1000 to {PROMISE_MS_MAX}", self.promise_ms));
         }
         let texts = item::check_order(&self.items, &self.note).and_then(|()| self.ticket().check());
+        let texts = texts.and_then(|()| self.to_handover().check());
         let texts =
             texts.and_then(|()| check_fields(Some(&self.items), &self.avoid_by_item, &self.accepted_conflicts, None));
         Self::find_item_fault(&self.items).or(texts.err()).or_else(|| self.place.and_then(|place| place.fault()))
@@ -114,15 +127,22 @@ impl NewOrder {
         allergy
     }
 
-    /// Returns the order as it is stored: with all its allergens in one list, and without its decisions.
+    /// Returns the order as it is stored: with all its allergens in one list, and without its decisions and its handover.
     pub(crate) fn to_stored(&self) -> Self {
         Self {
             avoid_allergens: self.to_allergy().avoid,
             avoid_by_item: Vec::new(),
             accept_allergen_conflicts: false,
             accepted_conflicts: BTreeSet::new(),
+            destination: None,
+            table: String::new(),
+            phone: String::new(),
             ..self.clone()
         }
+    }
+
+    pub(crate) fn to_handover(&self) -> Handover {
+        Handover::new(self.destination, &self.table, &self.phone)
     }
 
     pub(crate) fn ticket(&self) -> Ticket {

@@ -84,6 +84,7 @@ impl Orders {
         let mut allergy = body.to_allergy();
         allergy.accept(pick.conflicts.iter().take(NAMED_MAX).cloned(), &entry.actor, &entry.reason, wall);
         row.keep_allergy(allergy);
+        row.amendment.handover = body.to_handover();
         row.amendment.placed_after_recovery = self.core.state.lock().recovered_wall;
         row.amendment.keep_prices(&[], self.routing.list_prices(Some(kitchen), &row.body.items));
         let why = pick.choice.why.clone();

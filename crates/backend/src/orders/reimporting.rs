@@ -7,6 +7,7 @@ use brigade_protocol::allergens::Allergy;
 use brigade_protocol::dish::Allergens;
 use brigade_protocol::{Id, Item};
 use brigade_types::booking::SOON_MS;
+use brigade_types::handover::Handover;
 use brigade_types::ticket::{OrderDetails, Ticket};
 
 use super::amendment::OrderEdit;
@@ -19,11 +20,18 @@ pub struct Message {
     items: Vec<Item>,
     details: OrderDetails,
     avoid: Allergens,
+    #[serde(default, skip_serializing_if = "Handover::is_empty")]
+    handover: Handover,
 }
 
 impl Message {
     pub(super) fn of(body: &NewOrder) -> Self {
-        Self { items: body.items.clone(), details: body.to_details(0), avoid: body.avoid_allergens.clone() }
+        Self {
+            items: body.items.clone(),
+            details: body.to_details(0),
+            avoid: body.avoid_allergens.clone(),
+            handover: body.to_handover(),
+        }
     }
 
     /// The first message is not stored a second time, because the order keeps its original values.
@@ -34,7 +42,7 @@ impl Message {
             details.note = amendment.client_note.clone().unwrap_or(details.note);
             details.promise_ms = 0;
             let items = amendment.placed.clone().unwrap_or_else(|| row.body.items.clone());
-            let first = Self { items, details, avoid: Allergens::new() };
+            let first = Self { items, details, avoid: Allergens::new(), handover: amendment.handover.clone() };
             Self { avoid: first.read_notes().avoid, ..first }
         })
     }
@@ -50,6 +58,15 @@ impl Message {
     pub(super) fn plan_allergy(&self, row: &OrderRow) -> OrderEdit {
         let unread = &self.read_notes().unread - &Self::find_last(row).read_notes().unread;
         OrderEdit { avoid_allergens: self.list_new_allergens(row), unread, ..OrderEdit::default() }
+    }
+
+    /// An order's handover is fixed, so staff learn of a change from a note.
+    fn describe_new_handover(&self, last: &Self) -> Option<String> {
+        last.handover.find_difference(&self.handover).filter(|_| !self.handover.is_empty())?;
+        let Handover { destination, table, phone, .. } = &self.handover;
+        let parts =
+            [destination.map_or("", |it| it.as_str()), table, phone].into_iter().filter(|part| !part.is_empty());
+        Some(format!("The platform now says: {}", Vec::from_iter(parts).join(" ")))
     }
 
     fn read_notes(&self) -> Allergy {
@@ -86,6 +103,7 @@ impl Message {
             note: Some(note).filter(|note| *note != details.note),
             ticket: Some(ticket).filter(|ticket| *ticket != details.ticket),
             ready_wall: is_moved.then_some(ready_wall),
+            staff_note: self.describe_new_handover(&last).filter(|_| row.standing.awaits_hand_out()),
             avoid_allergens: self.list_new_allergens(row),
             ..OrderEdit::default()
         })

@@ -76,6 +76,7 @@ pub struct KitchenRow {
     pub(crate) health: Option<KitchenHealth>,
     /// The rules version to which head office has ordered the kitchen to switch.
     pub(crate) ordered_rules: Option<u32>,
+    pub(crate) erasures: super::Erasures,
 }
 
 /// The column `report`. A release that does not know `health` ignores it.
@@ -158,6 +159,7 @@ fn kitchen_of(row: &AnyRow) -> Result<KitchenRow, Error> {
         catalogue: text(row, "catalogue")?,
         health: health_of(row)?,
         ordered_rules: u32::try_from(number(row, "ordered_rules")?).ok().filter(|rules| *rules > 0),
+        erasures: json(&text(row, "erasures")?, "a kitchen's erasures")?,
         menu: json(&text(row, "menu")?, "a kitchen's menu")?,
         contact_wall: number(row, "contact_wall")?,
         configuration: number(row, "configuration")?,

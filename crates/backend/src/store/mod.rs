@@ -14,6 +14,7 @@ mod claims;
 mod configurations;
 mod deliveries;
 mod early_cancellations;
+mod erasures;
 mod error;
 mod escalations;
 mod file;
@@ -86,6 +87,7 @@ pub(crate) use changes::{Anchor, CHANGES_MAX, Notification, RECOVERY, UNHEARD, n
 pub(crate) use configurations::{
     configuration_in, group_scope, lock_configurations, raise_group_version, write_configuration,
 };
+pub(crate) use erasures::{Erasures, erase_on_request, save_erasures};
 pub(crate) use escalations::{EscalationFilter, IMPORTS, add_own_escalation};
 pub(crate) use history::{knows_assignment, knows_start};
 pub(crate) use import_groups::{GroupRow, put_import_group, remove_import_group};

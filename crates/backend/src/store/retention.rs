@@ -5,7 +5,7 @@ use sqlx::{AnyConnection, AssertSqlSafe};
 use super::late_edits::forget_order;
 use super::log_batches::delete_old_batches;
 use super::orders::order_of;
-use super::{Error, int, number, text, to_json};
+use super::{Error, int, number, text};
 
 const ORDERS_MAX: usize = 200;
 const LINES_MAX: u64 = 5_000;
@@ -21,20 +21,12 @@ pub(crate) async fn delete_old_orders(connection: &mut AnyConnection, before_wal
     Ok(rows.len() == ORDERS_MAX)
 }
 
-/// Erases the guest's name, place, allergy and notes from orders that were closed before the given time.
+/// Erases the guests of orders that were closed before the given time.
 pub(crate) async fn erase_guests(connection: &mut AnyConnection, before_wall: u64) -> Result<bool, Error> {
     let sql = format!("SELECT * FROM orders WHERE has_guest = 1 AND {}", select_closed());
     let rows = sqlx::query(AssertSqlSafe(sql)).bind(int(before_wall)).fetch_all(&mut *connection).await?;
     for row in &rows {
-        let mut order = order_of(row)?;
-        (order.body.guest_name, order.body.place, order.body.note) = Default::default();
-        order.body.avoid_allergens.clear();
-        if order.amendment.has_late_edit {
-            forget_order(connection, order.id.as_str()).await?;
-        }
-        order.body.items.iter_mut().for_each(|item| item.note.clear());
-        let query = sqlx::query("UPDATE orders SET body = $1, amendment = '{}', has_guest = 0 WHERE id = $2");
-        query.bind(to_json(&order.body)).bind(order.id.as_str()).execute(&mut *connection).await?;
+        super::erasures::remove_guest(connection, &mut order_of(row)?).await?;
     }
     Ok(rows.len() == ORDERS_MAX)
 }
