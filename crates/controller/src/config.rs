@@ -137,6 +137,9 @@ pub struct Config {
     /// Maximum baking time while this node is in charge, in milliseconds. API requests can't raise it.
     #[serde(default = "bake_ms_max")]
     pub bake_ms_max: Millis,
+    /// Days for which a closed order keeps its guest's name, phone number, notes and allergy. 0 sets no limit.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub guests_keep_days: u64,
     /// The kitchen's title and business day.
     #[serde(default, skip_serializing_if = "SiteConfig::is_default")]
     pub site: SiteConfig,
@@ -252,6 +255,10 @@ impl Default for MenuConfig {
     fn default() -> Self {
         Self { speed: 1, recipes: Vec::new(), start_empty: false }
     }
+}
+
+fn is_zero(days: &u64) -> bool {
+    *days == 0
 }
 
 fn bake_ms_max() -> Millis {

@@ -6,6 +6,7 @@
 #![cfg_attr(not(test), warn(clippy::disallowed_methods))]
 
 mod address;
+mod archive;
 mod audit_log;
 pub mod config;
 pub mod enrolment;

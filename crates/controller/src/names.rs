@@ -1,6 +1,7 @@
 //! The names by which staff and guests know orders and dishes. An ID is the last resort, for data that has nothing better.
 
-use brigade_api::{Language, Message};
+use brigade_api::Message;
+use brigade_api::languages::Translation;
 use brigade_kitchen::ids::OptionId;
 use brigade_kitchen::incident::Subject;
 use brigade_kitchen::item::{Choice, Part, Quantity};
@@ -33,14 +34,14 @@ pub fn name_option(item: &Item, id: &OptionId, kitchen: &Kitchen) -> String {
 }
 
 /// Returns an item's size and options, such as `Large, 2 x Olives (left half)`.
-pub fn translate_extras(item: &Item, kitchen: &Kitchen, language: Language) -> String {
+pub fn translate_extras(item: &Item, kitchen: &Kitchen, language: &Translation) -> String {
     let options =
         item.options.iter().map(|choice| translate_choice(choice, name_option(item, &choice.id, kitchen), language));
     name_size(item, kitchen).into_iter().chain(options).collect::<Vec<_>>().join(", ")
 }
 
-fn translate_choice(choice: &Choice, name: String, language: Language) -> String {
-    let say = |key, name| Message::new(key).with("name", name).translate(language);
+fn translate_choice(choice: &Choice, name: String, language: &Translation) -> String {
+    let say = |key, name| Message::new(key).with("name", name).say_in(language);
     let amount = match choice.quantity {
         _ if !choice.is_added() => say("item.without", name),
         quantity if quantity == Quantity::default() => name,

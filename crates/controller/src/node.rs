@@ -6,6 +6,8 @@
 pub mod backups;
 mod chronicle;
 mod enrolled;
+mod printing;
+mod retention;
 mod supervisor;
 pub mod syslog;
 pub mod traces;
@@ -85,6 +87,7 @@ async fn serve(config: Arc<Config>, watcher: Option<Arc<Watcher>>, stop: &Cancel
         .into_iter()
         .chain(crate::config::environment::list_near_misses())
         .for_each(|note| warn!("{note}"));
+    config.site.install_languages();
     let _own = claim(&config.data_dir)?;
     if let Some(copies) = config.find_copies() {
         // A network disk may hang, and must not keep the node from starting.
@@ -148,6 +151,11 @@ async fn serve(config: Arc<Config>, watcher: Option<Arc<Watcher>>, stop: &Cancel
     }
     supervisor
         .spawn("webhooks", (node.clone(), webhook_sender), |(node, sender), stop| webhooks::run(node, sender, stop));
+    supervisor
+        .spawn_observer("printing", (node.clone(), config.site.clone()), |(node, site)| printing::run(node, site));
+    supervisor.spawn_observer("retention", (node.clone(), config.guests_keep_days), |(node, days)| {
+        retention::run(node, days)
+    });
     spawn_optional_services(&mut supervisor, &config, &node);
     if let Some(watcher) = watcher {
         let input = (watcher, upkeep.clone(), stop.clone());

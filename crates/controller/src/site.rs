@@ -7,11 +7,14 @@ use jiff::civil::{Date, DateTime};
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
+use brigade_api::Language;
+use brigade_api::languages::{Translation, check_code};
 use brigade_kitchen::Kitchen;
 use brigade_kitchen::hours::{OFFSETS_MAX, Offset, Zone};
 use brigade_kitchen::text::is_control;
 use brigade_web::Fault;
 use brigade_web::calendar::{Calendar, load_zone, parse_day_start};
+use brigade_web::languages::{self, LanguageFiles};
 
 /// Maximum length of a title, in characters.
 const TITLE_LENGTH_MAX: usize = 100;
@@ -31,9 +34,15 @@ pub struct SiteConfig {
     /// URL at which guests reach the kitchen's guest page, such as `https://pizza.example`. The counter's QR codes use it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub guest_url: Option<String>,
+    /// Language of the labels, for a program that builds this type. `language_code` takes precedence.
+    #[serde(skip)]
+    pub language: Option<Language>,
     /// Language of the labels. Default: English.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub language: Option<brigade_api::Language>,
+    #[serde(rename = "language", skip_serializing_if = "Option::is_none")]
+    pub language_code: Option<String>,
+    /// The owner's own languages and texts.
+    #[serde(skip_serializing_if = "LanguageFiles::is_empty")]
+    pub language_files: LanguageFiles,
     /// Size of the labels, such as `100x75` or `4x6in`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub label_size: Option<String>,
@@ -51,6 +60,8 @@ impl Default for SiteConfig {
             demo_url: None,
             guest_url: None,
             language: None,
+            language_code: None,
+            language_files: LanguageFiles::new(),
             label_size: None,
             label_dpi: None,
         }
@@ -81,11 +92,34 @@ impl SiteConfig {
             demo_url,
             guest_url,
             stock,
+            self.language_code
+                .as_deref()
+                .and_then(|code| check_code(code).err())
+                .map(|why| format!("site.language: {why}")),
             load_zone(&self.time_zone).err(),
             parse_day_start(&self.day_starts_at).err(),
         ]
         .into_iter()
         .flatten()
+        .chain(languages::list_faults(&self.language_files))
+    }
+
+    /// A node that has just joined may lack the file of the kitchen's language, and must start all the same.
+    pub(crate) fn install_languages(&self) {
+        languages::install(&self.language_files);
+        if let Some(code) = self.language_code.as_ref().filter(|code| Translation::find(code).is_none()) {
+            tracing::warn!(
+                "This node prints English labels, because it has no language {code}: set site.language_files.{code}"
+            );
+        }
+    }
+
+    /// Returns the language of the labels.
+    pub(crate) fn find_translation(&self) -> Translation {
+        self.language_code
+            .as_deref()
+            .and_then(Translation::find)
+            .unwrap_or_else(|| self.language.unwrap_or_default().into())
     }
 
     /// Parses the query parameter `name` into milliseconds since 1970. A date is interpreted as the start of that business day.

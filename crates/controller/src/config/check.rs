@@ -131,6 +131,7 @@ fn values(config: &Config, faults: &mut Vec<Error>) {
             !config.data_dir.as_os_str().is_empty(),
             "data_dir is empty: specify a directory that only this node uses".to_owned(),
         ),
+        (config.guests_keep_days <= 36_500, format!("guests_keep_days is {}: use 0 to 36500", config.guests_keep_days)),
         (config.menu.speed > 0, "menu.speed is 0: use 1 for real time".to_owned()),
         ((1_000..=SPAN_MS_MAX).contains(&ceiling), format!("bake_ms_max is {ceiling}: use 1000 to {SPAN_MS_MAX}")),
         (

@@ -1,4 +1,4 @@
-//! What each key of a node's configuration is. See `brigade_net::config_keys`.
+//! Declares each key of a node's configuration. See `brigade_net::config_keys`.
 
 use brigade_net::config_keys::Key;
 
@@ -35,6 +35,7 @@ pub const DECLARED: &[Key] = &[
     Key::local("embedded_broker_access.password_file").file().secret(),
     Key::local("enrolment.dir"),
     Key::local("enrolment.fixed_address"),
+    Key::shared("guests_keep_days"),
     Key::local("history"),
     Key::local("incarnation"),
     Key::local("kitchen"),
@@ -62,6 +63,8 @@ pub const DECLARED: &[Key] = &[
     Key::shared("site.label_dpi"),
     Key::shared("site.label_size"),
     Key::shared("site.language"),
+    // A whole language is too large for a log entry.
+    Key::local("site.language_files.*").file(),
     Key::shared("site.time_zone"),
     Key::shared("site.title"),
     Key::shared("storage.free_min_mb"),

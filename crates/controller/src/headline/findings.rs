@@ -103,11 +103,12 @@ impl Facts {
         ]
     }
 
-    fn list_invisible_warnings(&self) -> [Option<Finding>; 5] {
+    fn list_invisible_warnings(&self) -> [Option<Finding>; 6] {
         let (cloned, outdated) = (&self.replica.cloned_nodes, &self.replica.outdated_members);
         let old_rules = Message::new("headline.old_rules").with("count", outdated.len()).with("nodes", join(outdated));
         let name_clone = |node| Finding::warn("cloned", Message::new("headline.cloned").with("node", node));
         [
+            self.printer.clone().map(|message| Finding::warn("printer", message)),
             self.backend_problem.map(|problem| Finding::warn("backend", describe_backend_problem(problem))),
             self.judge_nodes(),
             cloned.first().map(|node| name_clone(node).split(cloned)),

@@ -99,6 +99,8 @@ struct Facts {
     /// True if such a kitchen has no dishes.
     is_menu_empty: bool,
     is_draining: bool,
+    /// Says why no labels are printed.
+    printer: Option<Message>,
     /// Names the next opening of a closed kitchen. None while it is open or has something to cook.
     closure: Option<Message>,
     backend_problem: Option<BackendProblem>,
@@ -197,6 +199,10 @@ pub fn is_closed(kitchen: &Kitchen, wall: u64) -> bool {
     !kitchen.is_open_at(wall) && kitchen.active_orders().next().is_none()
 }
 
+fn describe_printer(fault: brigade_kitchen::orders::printing::PrinterFault) -> Message {
+    Message::new("headline.printer").with("variant", json!(fault).as_str().unwrap_or_default())
+}
+
 fn describe_closure(kitchen: &Kitchen, wall: u64, site: &SiteConfig) -> Message {
     let Some(opening) = kitchen.hours().and_then(|hours| hours.find_opening(wall)) else {
         return Message::new("headline.closed");
@@ -257,6 +263,7 @@ impl Facts {
         let (nodes, boxes) =
             nodes.fold((0, 0), |(nodes, boxes), member| (nodes + 1, boxes + usize::from(!member.is_witness())));
         Self {
+            printer: kitchen.print_queue().and_then(|queue| queue.fault).map(describe_printer),
             lacks_spare: nodes > 0 && (nodes < 3 || boxes < 2),
             is_new: nodes > 0 && setup::is_being_set_up(kitchen),
             is_menu_empty: nodes > 0 && kitchen.recipes().next().is_none(),
@@ -288,6 +295,7 @@ impl Facts {
     fn close(&mut self, closure: Message) {
         self.closure = Some(closure);
         self.replica.control = Control::DevicesOff;
+        self.printer = None;
         self.stalled.clear();
         self.devices_out.clear();
         (self.are_devices_silent, self.is_draining, self.is_out_of_order) = (false, false, false);

@@ -11,7 +11,6 @@ const KITCHEN: &[File] = brigade_web::assets![
     "page/actions.js",
     "page/alarm/alerts.js",
     "page/alarm/annunciator.js",
-    "page/alarm/awake.js",
     "page/alarm/speaker.js",
     "page/allergy-actions.js",
     "page/belt.js",
@@ -54,6 +53,7 @@ const KITCHEN: &[File] = brigade_web::assets![
     "page/setup/view.js",
     "page/shift/age.js",
     "page/shift/controls.js",
+    "page/shift/find.js",
     "page/shift/order.js",
     "page/shift/questions.js",
     "page/shift/rescue.js",
@@ -79,5 +79,6 @@ pub const FILES: [&[File]; 3] = [DESIGN, ORDERING, KITCHEN];
 
 /// Returns true if `path` refers to a web page or one of its static files. These paths need no token, because the files contain no data.
 pub fn is_file(path: &str) -> bool {
-    path == INDEX.path || FILES.into_iter().flatten().any(|file| file.path == path)
+    [INDEX.path, brigade_web::languages::PATH].contains(&path)
+        || FILES.into_iter().flatten().any(|file| file.path == path)
 }

@@ -197,6 +197,7 @@ pub const RULES: [Rule; 109] = [
 
 const LATER_RULES: &[Rule] = &[
     ("POST", "/v1/incidents/{id}/claim", OPERATE),
+    ("POST", "/v1/orders/{id}/erasure", OPERATE),
     ("GET", "/v1/problems", READ_KITCHEN),
     ("GET", "/v1/upgrade", ADMIN_ONLY),
     ("PUT", "/v1/upgrade/restarts", ADMIN_ONLY),

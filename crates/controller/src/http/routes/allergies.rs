@@ -68,7 +68,9 @@ pub(super) async fn list_conflicts(
     let all = || brigade_kitchen::allergens::vocabulary::ALLERGENS.map(|(tag, _)| tag).join(",");
     let mut allergy = Allergy::default();
     for name in query.avoid.unwrap_or_else(all).split(',') {
-        allergy.avoid.extend(Allergy::parse_name(name).map_err(|why| Problem::new(Kind::BadQuery, why))?);
+        allergy
+            .avoid
+            .extend(brigade_api::allergy::parse_allergen(name).map_err(|why| Problem::new(Kind::BadQuery, why))?);
     }
     api.read(query.consistency, |kitchen, _| Items { items: kitchen.list_menu_conflicts(&allergy) }).await
 }

@@ -4,7 +4,7 @@
 //! This module adds the parts that are common to many routes: headers, and the generic error responses for each kind of route.
 
 use axum::body::Bytes;
-use axum::extract::State;
+use axum::extract::{RawQuery, State};
 use axum::http::header;
 use axum::response::IntoResponse;
 use serde_json::{Value, json};
@@ -46,6 +46,8 @@ use crate::http::state::Api;
 pub struct Description;
 
 /// `GET /openapi.json`: returns the OpenAPI description of this API.
+///
+/// With `?audience=shop`, it has only the routes for ordering.
 #[utoipa::path(
     get,
     path = "/openapi.json",
@@ -54,10 +56,13 @@ pub struct Description;
     security(()),
     responses((status = 200, body = Object)),
 )]
-pub async fn openapi(State(api): State<Api>) -> impl IntoResponse {
+pub async fn openapi(State(api): State<Api>, RawQuery(query): RawQuery) -> impl IntoResponse {
     // Built on the first request, because building it briefly uses several megabytes of memory.
     let description = api.0.description.get_or_init(|| text(super::routes().split_for_parts().1));
-    ([(header::CONTENT_TYPE, "application/json")], description.clone())
+    (
+        [(header::CONTENT_TYPE, "application/json")],
+        brigade_web::select_description(description.clone(), query.as_deref()),
+    )
 }
 
 /// Adds the common headers and error responses to the OpenAPI description, and returns it as JSON.

@@ -7,18 +7,15 @@ use serde::Deserialize;
 use tokio::sync::Semaphore;
 use utoipa::{IntoParams, ToSchema};
 
-use crate::label::{Bitmap, Label, Stock};
-use brigade_api::{Language, Message};
-use brigade_kitchen::dish::Allergens;
-use brigade_kitchen::orders::allergies::JudgedItem;
-use brigade_kitchen::{ArchivedOrder, Kitchen, Order, Pizza, PizzaId};
+use crate::label::{Bitmap, Label, Stock, build_label};
+use brigade_api::languages::Translation;
+use brigade_kitchen::{ArchivedOrder, PizzaId};
 
 use super::pizzas::{find_closed_order, find_open_order, unknown};
 use crate::http::access::Caller;
 use crate::http::extract::{Consistency, Id, PizzaPath, Query};
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
-use crate::names::{name_order, name_recipe, translate_extras};
 
 /// Labels are rendered one at a time, so that a flood of requests can't starve the leader of CPU time.
 static DRAWING: Semaphore = Semaphore::const_new(1);
@@ -35,9 +32,8 @@ pub struct LabelQuery {
     /// Resolution: 203, 300 or 600. Default: `site.label_dpi`, or 203.
     #[param(minimum = 203, maximum = 600)]
     dpi: Option<u16>,
-    /// Language. Default: `site.language`, or `en`.
-    #[param(inline)]
-    language: Option<Language>,
+    /// Language: `en`, `de`, `es`, `fr`, `it`, or one of `site.language_files`. Default: `site.language`, or `en`.
+    language: Option<String>,
     /// Return only this label of several. Default: all, which a PNG shows one below the other.
     #[param(minimum = 1)]
     page: Option<usize>,
@@ -81,12 +77,14 @@ pub async fn show(
     let site = &api.sources().cluster.site;
     let stock = Stock::new(query.size.as_deref().or(site.label_size.as_deref()), query.dpi.or(site.label_dpi));
     let stock = stock.map_err(|why| Problem::new(Kind::BadQuery, why))?;
-    let language = query.language.or(site.language).unwrap_or_default();
-    let label = find_label(&api, &caller, id, query.consistency, language).await?.ok_or_else(|| unknown(id))?;
+    let language = query.language.as_deref().map_or_else(|| Some(site.find_translation()), Translation::find);
+    let hint = "language is unknown: use en, de, es, fr, it, or one of site.language_files";
+    let language = language.ok_or_else(|| Problem::new(Kind::BadQuery, hint))?;
+    let label = find_label(&api, &caller, id, query.consistency, &language).await?.ok_or_else(|| unknown(id))?;
     let permit = DRAWING.acquire().await;
     let drawn = tokio::task::spawn_blocking(move || {
         let _permit = permit;
-        encode_label(label.draw_on(stock, language), &query)
+        encode_label(label.draw_in(stock, &language), &query)
     });
     drawn.await.map_err(|_| Problem::new(Kind::Stopping, "use another replica"))?
 }
@@ -110,7 +108,7 @@ async fn find_label(
     caller: &Caller,
     id: PizzaId,
     consistency: Consistency,
-    language: Language,
+    language: &Translation,
 ) -> Result<Option<Label>, Problem> {
     let open =
         api.read(consistency, |k, _| build_label(k, language, find_open_order(caller, id, k)?, k.pizza(id)?)).await?;
@@ -123,31 +121,4 @@ async fn find_label(
         api.node()
             .with_kitchen(|kitchen| build_label(kitchen, language, &order, pizzas.iter().find(|pizza| pizza.id == id)?))
     }))
-}
-
-fn build_label(kitchen: &Kitchen, language: Language, order: &Order, pizza: &Pizza) -> Option<Label> {
-    let (item, ticket) = (pizza.item(), order.ticket.clone());
-    let position = order.pizzas.iter().position(|id| *id == pizza.id)?;
-    let JudgedItem { statement, avoided, conflicts, .. } = kitchen.judge_pizza(order, pizza)?;
-    let name_all = |tags: &Allergens| tags.iter().map(ToString::to_string).collect();
-    Some(Label {
-        number: name_order(order),
-        guest_name: ticket.guest_name,
-        position: Message::new("label.position")
-            .with("box", position + 1)
-            .with("boxes", order.pizzas.len())
-            .translate(language),
-        dish: name_recipe(&item.recipe, kitchen),
-        extras: translate_extras(&item, kitchen, language),
-        notes: vec![item.note, order.note.clone()],
-        allergens: name_all(&statement.allergens),
-        allergen_details: statement.details,
-        allergens_unconfirmed: statement.is_unconfirmed,
-        allergens_unknown: name_all(&statement.unknown),
-        avoided: name_all(&avoided),
-        avoided_by_others: name_all(&(&order.allergy.avoid - &avoided)),
-        conflicts: name_all(&conflicts.into_iter().map(|conflict| conflict.allergen).collect()),
-        needs_reading: order.allergy.needs_reading(),
-        code: format!("{}/{}", order.id, pizza.id),
-    })
 }

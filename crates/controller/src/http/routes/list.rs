@@ -8,6 +8,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use brigade_kitchen::{ArchivedOrder, Kitchen, Millis, Order, OrderId};
 use brigade_web::page_limit;
+use brigade_web::search::Search;
 
 use super::order_index::{Index, list_numbers};
 use crate::http::access::Caller;
@@ -33,6 +34,10 @@ pub struct ListQuery {
     #[serde(default)]
     #[param(value_type = Option<StatusFilterWord>, inline)]
     status: Option<String>,
+    /// Return only orders with this number, ID or reference, or with these words in the guest's name or phone number.
+    #[serde(default)]
+    #[param(max_length = 100)]
+    search: Option<String>,
     /// Maximum number of orders to return. Default: 50.
     #[serde(default)]
     #[param(minimum = 1, maximum = 500)]
@@ -62,9 +67,10 @@ enum Direction {
 }
 
 /// Parsed query parameters.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 struct Page {
     filter: StatusFilter,
+    search: Search,
     limit: usize,
     cursor: Option<u64>,
     direction: Direction,
@@ -97,16 +103,17 @@ pub async fn list(
     let filter = query.status.as_deref().map_or(Ok(StatusFilter::All), str::parse);
     let filter = filter.map_err(|e| Problem::new(Kind::BadQuery, e))?;
     let limit = page_limit(query.limit, 50, PAGE_MAX)?;
-    let page = Page { filter, limit, cursor: query.cursor, direction: query.order };
+    let search = Search::parse(query.search.as_deref()).map_err(|why| Problem::new(Kind::BadQuery, why))?;
+    let page = Page { filter, search, limit, cursor: query.cursor, direction: query.order };
     // Read the open orders before the archive. That way, an order that is closed between the two reads is found twice rather than missed.
     let open = api.read(query.consistency, |kitchen, now| page.open(&api, &caller, kitchen, now)).await?;
     if filter.is_open_only() {
         return Ok(open.map(|orders| page.build_page(Found { orders, scanned_upto: None })));
     }
     api.wait_until_written(open.index).await?;
-    let reader = api.clone();
+    let (reader, scan) = (api.clone(), page.clone());
     let closed =
-        tokio::task::spawn_blocking(move || page.closed(&reader, &caller)).await.map_err(Problem::storage)??;
+        tokio::task::spawn_blocking(move || scan.closed(&reader, &caller)).await.map_err(Problem::storage)??;
     Ok(open.map(|mut orders| {
         orders.extend(closed.orders);
         page.build_page(Found { orders, scanned_upto: closed.scanned_upto })
@@ -114,6 +121,12 @@ pub async fn list(
 }
 
 impl Page {
+    fn matches(&self, order: &Order) -> bool {
+        let daily_number = Some(order.daily_number).filter(|number| *number > 0);
+        self.filter.matches(order)
+            && self.search.matches(order.id.as_str(), daily_number, &order.ticket, &order.handover.phone)
+    }
+
     fn is_after_cursor(&self, number: u64) -> bool {
         match self.direction {
             Direction::Newest => self.cursor.is_none_or(|cursor| number < cursor),
@@ -124,7 +137,7 @@ impl Page {
     fn open(&self, api: &Api, caller: &Caller, kitchen: &Kitchen, now: Millis) -> BTreeMap<u64, OrderView> {
         let mut orders: Vec<_> = kitchen
             .orders()
-            .filter(|o| self.filter.matches(o) && self.is_after_cursor(o.number) && caller.may_see(o))
+            .filter(|o| self.matches(o) && self.is_after_cursor(o.number) && caller.may_see(o))
             .collect();
         orders.sort_unstable_by_key(|order| order.number);
         if self.direction == Direction::Newest {
@@ -148,7 +161,7 @@ impl Page {
             let rows = list_numbers(api, &indexes, cursor, self.direction == Direction::Newest, batch)?;
             for (number, id) in &rows {
                 cursor = Some(*number);
-                found.add(api, caller, *number, id, self.filter)?;
+                found.add(api, caller, *number, id, self)?;
                 if found.orders.len() > self.limit {
                     return Ok(Found { scanned_upto: cursor, ..found });
                 }
@@ -167,7 +180,7 @@ impl Page {
             items.reverse();
         }
         // If the archive scan has not yet reached an open order's number, leave that order for a later page.
-        let next_page = Self { cursor: found.scanned_upto, ..*self };
+        let next_page = Self { cursor: found.scanned_upto, ..self.clone() };
         items.retain(|order| found.scanned_upto.is_none() || !next_page.is_after_cursor(order.number));
         let more = items.len() > self.limit;
         items.truncate(self.limit);
@@ -179,14 +192,13 @@ impl Page {
 }
 
 impl Found {
-    fn add(&mut self, api: &Api, caller: &Caller, number: u64, id: &[u8], filter: StatusFilter) -> Result<(), Problem> {
+    fn add(&mut self, api: &Api, caller: &Caller, number: u64, id: &[u8], page: &Page) -> Result<(), Problem> {
         let id = std::str::from_utf8(id).ok().and_then(|id| OrderId::try_from(id.to_owned()).ok());
         let id =
             id.ok_or_else(|| Problem::storage(format!("the archive has an invalid order ID for number {number}")))?;
         // If an order was returned to the backend and then assigned to this kitchen again, it has a new number. Skip the entry for its old
         // number.
-        let is_it =
-            |a: &ArchivedOrder| a.order.number == number && filter.matches(&a.order) && caller.may_see(&a.order);
+        let is_it = |a: &ArchivedOrder| a.order.number == number && page.matches(&a.order) && caller.may_see(&a.order);
         if let Some(archived) = api.archived(&id)?.filter(is_it) {
             self.orders.insert(number, api.describe_closed(&archived));
         }

@@ -17,6 +17,7 @@ mod describe;
 mod device_metrics;
 mod devices;
 mod enrolment;
+mod erasure;
 mod event_filter;
 mod events;
 mod files;
@@ -93,6 +94,7 @@ fn order_routes() -> OpenApiRouter<Api> {
         .routes(routes!(guest::show))
         .routes(routes!(orders::cancel))
         .routes(routes!(orders::collect))
+        .routes(routes!(erasure::erase))
         .routes(routes!(order_changes::undo_collection))
         .routes(routes!(order_changes::replace_items))
         .routes(routes!(order_changes::cancel_pizza))

@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use brigade_api::Timestamp;
-use brigade_api::allergy::{AvoidedWord, check_fields};
+use brigade_api::allergy::{AvoidedWord, check_fields, read_avoided, read_avoided_by_item};
 use brigade_api::fields::read_nullable;
-use brigade_api::kitchen::placing::ItemsBody;
-use brigade_kitchen::allergens::{Allergy, Conflict, read_avoided, read_avoided_by_item};
+use brigade_api::kitchen::placing::{ItemsBody, choose_time};
+use brigade_kitchen::allergens::{Allergy, Conflict};
 use brigade_kitchen::dish::Allergens;
 use brigade_kitchen::item::{Item, read_optional_items};
 use brigade_kitchen::text::read_optional_line;
@@ -49,6 +49,9 @@ brigade_api::define_edit_body! {
     #[serde(default)]
     #[schema(min_length = 1, max_length = 300)]
     pub staff_note: Option<String>,
+    /// Make a scheduled order as soon as possible. This has the same effect as null for `ready_at`.
+    #[serde(default)]
+    pub asap: bool,
 }
 
 /// `PATCH /v1/orders/{id}`: edits the time, the note or the items of an order, or adds an allergy.
@@ -77,6 +80,7 @@ pub async fn edit(
     let EditBody { items, note, ready_at, avoid_by_item, accepted_conflicts: shown_conflicts, staff_note, .. } = body;
     check_fields(items.as_deref(), &avoid_by_item, &shown_conflicts, staff_note.as_deref())
         .map_err(|why| Problem::new(Kind::Invalid, why))?;
+    let ready_at = choose_time(ready_at, body.asap).map_err(|why| Problem::new(Kind::Invalid, why))?;
     let mut allergy = Allergy::new(body.avoid_allergens);
     allergy.staff_notes.extend(staff_note);
     let new_note = note.as_deref().unwrap_or_default();

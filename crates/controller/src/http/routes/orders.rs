@@ -9,9 +9,10 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use brigade_api::Timestamp;
-use brigade_api::allergy::{AvoidedWord, check_fields};
-use brigade_kitchen::allergens::{Allergy, Conflict, read_avoided, read_avoided_by_item};
+use brigade_api::allergy::{AvoidedWord, check_fields, read_avoided, read_avoided_by_item};
+use brigade_kitchen::allergens::{Allergy, Conflict};
 use brigade_kitchen::dish::Allergens;
+use brigade_kitchen::handover::{Destination, Handover};
 use brigade_kitchen::item::read_items;
 use brigade_kitchen::order::archive_key;
 use brigade_kitchen::rows::decode;
@@ -49,6 +50,17 @@ brigade_api::define_new_order_body! {
     #[serde(default)]
     #[schema(value_type = Vec<Conflict>)]
     pub accepted_conflicts: BTreeSet<Conflict>,
+    /// How the order reaches its guest.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub destination: Option<Destination>,
+    /// Name or number of the table. It implies the destination `table`.
+    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 16)]
+    pub table: String,
+    /// The guest's phone number. It is on no label, and not on the guest's page.
+    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 40)]
+    pub phone: String,
 }
 
 impl NewOrderBody {
@@ -57,10 +69,14 @@ impl NewOrderBody {
         if self.ready_at.is_some() && self.promise_ms.is_some() {
             return Err(Problem::new(Kind::Invalid, "ready_at and promise_ms are mutually exclusive: send only one"));
         }
-        self.ticket().check().map_err(|why| Problem::new(Kind::Invalid, why))?;
+        self.ticket().check().and_then(|()| self.handover().check()).map_err(|why| Problem::new(Kind::Invalid, why))?;
         check_fields(Some(&self.items), &self.avoid_by_item, &self.accepted_conflicts, None)
             .map_err(|why| Problem::new(Kind::Invalid, why))?;
         check_items(&self.items, &self.note)
+    }
+
+    fn handover(&self) -> Handover {
+        Handover::new(self.destination, &self.table, &self.phone)
     }
 
     fn ticket(&self) -> Ticket {
@@ -73,13 +89,26 @@ impl NewOrderBody {
 
     fn into_order(self, id: OrderId, asked: &AuditContext) -> NewOrder {
         let (ticket, ready_wall) = (self.ticket(), self.ready_at.map(|time| time.0));
+        let handover = self.handover();
         let Self { items, note, priority, promise_ms, .. } = self;
         let mut allergy = Allergy::default();
         allergy.restate(&self.avoid_allergens, &items, &self.avoid_by_item);
         let shown_conflicts = self.accepted_conflicts;
         let accepts = self.accept_allergen_conflicts || !shown_conflicts.is_empty();
         let consent = (accepts && !allergy.is_empty()).then(|| sign_consent(asked));
-        NewOrder { id, items, note, priority, promise_ms, ticket, ready_wall, allergy, consent, shown_conflicts }
+        NewOrder {
+            id,
+            items,
+            note,
+            priority,
+            promise_ms,
+            ticket,
+            ready_wall,
+            allergy,
+            consent,
+            shown_conflicts,
+            handover,
+        }
     }
 }
 

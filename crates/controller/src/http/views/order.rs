@@ -4,6 +4,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use brigade_api::allergy::AllergyView;
+use brigade_kitchen::handover::Destination;
 use brigade_kitchen::order::DiscardedPizza;
 use brigade_kitchen::orders::allergies::JudgedItem;
 use brigade_kitchen::orders::changes::UNDO_MS;
@@ -30,6 +31,15 @@ brigade_api::define_order_views! {
     /// Notes by staff, oldest first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub staff_notes: Vec<String>,
+    /// How the order reaches its guest. Omitted if it does not say.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub destination: Option<Destination>,
+    /// Name or number of the table.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub table: String,
+    /// The guest's phone number.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub phone: String,
 }
 
 impl OrderView {
@@ -105,6 +115,9 @@ impl OrderView {
             allergy: None,
             item_allergens: Vec::new(),
             staff_notes: order.list_staff_notes(),
+            destination: order.handover.destination,
+            table: order.handover.table.clone(),
+            phone: order.handover.phone.clone(),
             note: Some(order.note.clone()).filter(|note| !note.is_empty()),
             placed_at: rfc3339(order.placed_wall),
             promised_at: rfc3339(order.promised_wall()),

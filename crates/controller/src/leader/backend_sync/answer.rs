@@ -11,7 +11,7 @@ use brigade_kitchen::feed::News;
 use brigade_kitchen::text::escape_controls;
 use brigade_kitchen::{AssignedOrder, AuditContext, BackendAnswer, Command, Epoch, Kitchen, Millis, OrderId, Reply};
 use brigade_protocol::Id;
-use brigade_protocol::envelope::{AnswerEnvelope, OrderAllergy};
+use brigade_protocol::envelope::{AnswerEnvelope, OrderAllergy, OrderHandover};
 use brigade_protocol::exchange::{Configuration, ExchangeAnswer, Held};
 use brigade_protocol::recall::RECEIPT_BYTES_MAX;
 use brigade_replica::RaftNode;
@@ -95,6 +95,11 @@ pub(crate) async fn follow_envelope(
     node.with_kitchen(|kitchen| check(kitchen, &answer))?;
     let mut plan =
         node.with_kitchen(|kitchen| plan_with_allergies(kitchen, &answer, &answer.allergies, change_limits.margin_ms));
+    if node.with_kitchen(|kitchen| kitchen.rules().keeps_handovers()) {
+        for order in &mut plan.orders {
+            order.handover = OrderHandover::find(answer.handovers.as_deref(), &super::request::id(&order.id));
+        }
+    }
     if !plan.configuration.is_empty() && !change_limits.accept_configuration {
         let why = "this kitchen does not accept it: set accept_configuration in [backend] on its nodes to allow it"
             .to_owned();
@@ -124,6 +129,9 @@ pub(crate) async fn follow_envelope(
     let orders = plan.orders.into_iter().map(take);
     for placed in join_all(orders).await {
         placed?;
+    }
+    for change in super::guests::plan_guest_changes(node, &answer).await {
+        node.propose_for(asked.clone(), change, Some(epoch)).await?;
     }
     Ok(())
 }
@@ -171,7 +179,11 @@ fn plan_with_allergies(
     let has_pending_news = |order: &Id, number: u64| {
         let same = |news: &News| match news {
             News::Order { order: id, assignment, .. } => id.as_str() == order.as_str() && *assignment == number,
-            News::Items { .. } | News::Starting { .. } | News::Kitchen { .. } | News::Escalation { .. } => false,
+            News::Items { .. }
+            | News::Starting { .. }
+            | News::Kitchen { .. }
+            | News::Escalation { .. }
+            | News::Erased { .. } => false,
         };
         kitchen.feed().any(|o| same(&o.news))
     };
@@ -187,6 +199,7 @@ fn plan_with_allergies(
             }
             Some(AssignedOrder {
                 allergy,
+                handover: Default::default(),
                 id,
                 assignment: a.assignment,
                 items,

@@ -13,6 +13,7 @@ mod changes;
 mod configuration;
 pub(crate) mod contact;
 mod exchange;
+mod guests;
 mod logs;
 mod menu;
 pub(crate) mod overview;

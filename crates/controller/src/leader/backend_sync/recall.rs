@@ -5,7 +5,8 @@ use std::io;
 
 use brigade_kitchen::order::{archive_key, archive_number_key, number_of};
 use brigade_kitchen::{ArchivedOrder, Order, OrderId, OrderStatus};
-use brigade_protocol::envelope::{OrderAllergy, RequestEnvelope};
+use brigade_protocol::Id;
+use brigade_protocol::envelope::{OrderAllergy, OrderHandover, RequestEnvelope};
 use brigade_protocol::exchange::Progress;
 use brigade_protocol::recall::{RECALLED_MAX, Recall, RecallPage, RecalledOrder};
 use brigade_replica::RaftNode;
@@ -19,20 +20,29 @@ const PAGE_BYTES_MAX: usize = 256 << 10;
 const AGE_MS_MAX: u64 = 7 * 86_400_000;
 
 /// Orders by number.
-type Found = BTreeMap<u64, (RecalledOrder, Vec<OrderAllergy>)>;
+type Found = BTreeMap<u64, (RecalledOrder, Extras)>;
 
-/// A page with the allergies of its orders.
+/// The facts about recalled orders that travel beside them.
+#[derive(Default, serde::Serialize)]
+struct Extras {
+    allergies: Vec<OrderAllergy>,
+    handovers: Vec<OrderHandover>,
+    erased: Vec<Id>,
+}
+
 pub(crate) struct Recalled {
     page: RecallPage,
-    allergies: Vec<OrderAllergy>,
+    extras: Extras,
 }
 
 impl Recalled {
     pub fn add_to(self, request: &mut RequestEnvelope) {
         request.recalled = Some(self.page);
         if let Some(allergies) = &mut request.allergies {
-            allergies.extend(self.allergies);
+            allergies.extend(self.extras.allergies);
         }
+        request.handovers = Some(self.extras.handovers);
+        request.erased.get_or_insert_default().extend(self.extras.erased);
     }
 }
 
@@ -80,17 +90,19 @@ fn read_recalled(records: &impl OrderRecords, recall: Recall, wall: u64) -> io::
     let mut next = add_closed(records, recall, wall, &mut found)?;
     found.retain(|number, _| (next.unwrap_or(0)..recall.before).contains(number));
     let (mut orders, mut bytes) = (Vec::new(), 0);
-    let mut allergies = Vec::new();
-    for (number, (order, allergy)) in found.into_iter().rev() {
+    let mut extras = Extras::default();
+    for (number, (order, own)) in found.into_iter().rev() {
         if orders.len() == RECALLED_MAX || bytes > PAGE_BYTES_MAX {
             next = Some(number + 1);
             break;
         }
-        bytes += serde_json::to_vec(&(&order, &allergy))?.len();
+        bytes += serde_json::to_vec(&(&order, &own))?.len();
         orders.push(order);
-        allergies.extend(allergy);
+        extras.allergies.extend(own.allergies);
+        extras.handovers.extend(own.handovers);
+        extras.erased.extend(own.erased);
     }
-    Ok(Recalled { page: RecallPage { recall, orders, next }, allergies })
+    Ok(Recalled { page: RecallPage { recall, orders, next }, extras })
 }
 
 /// Adds one page of archived orders. Returns the lowest number that was read, unless no older order is wanted.
@@ -114,7 +126,7 @@ fn read_archived(records: &impl OrderRecords, id: &[u8]) -> io::Result<Option<Or
     Ok(records.read_row(&archive_key(&id))?.map(decode).transpose()?.map(|archived: ArchivedOrder| archived.order))
 }
 
-fn describe(order: &Order) -> Option<(u64, (RecalledOrder, Vec<OrderAllergy>))> {
+fn describe(order: &Order) -> Option<(u64, (RecalledOrder, Extras))> {
     let assignment = order.assignment?;
     let is_starting = order.status == OrderStatus::Accepted && assignment.cleared;
     let recalled = RecalledOrder {
@@ -129,5 +141,10 @@ fn describe(order: &Order) -> Option<(u64, (RecalledOrder, Vec<OrderAllergy>))> 
         priority: order.priority,
         answered: order.changes.answered,
     };
-    Some((order.number, (recalled, OrderAllergy::collect([(find_held(order)?, order.allergy.clone())]))))
+    let extras = Extras {
+        allergies: OrderAllergy::collect([(find_held(order)?, order.allergy.clone())]),
+        handovers: Vec::from_iter(OrderHandover::of(&recalled.order, &order.handover)),
+        erased: Vec::from_iter(order.is_erased.then(|| recalled.order.clone())),
+    };
+    Some((order.number, (recalled, extras)))
 }

@@ -54,7 +54,14 @@ pub(crate) fn build_envelope(kitchen: &Kitchen, now: Millis, what: RequestConten
         let KitchenNews::Items { order, assignment, allergy, .. } = &outcome.news else { return None };
         Some((Held { order: id(order), assignment: *assignment }, allergy.clone()))
     });
-    RequestEnvelope::new(request, kitchen.rules().knows_allergies().then(|| OrderAllergy::collect(open.chain(changed))))
+    let erased = kitchen.feed().take(request.outcomes.len()).filter_map(|outcome| match &outcome.news {
+        KitchenNews::Erased { order, .. } => Some(id(order)),
+        _ => None,
+    });
+    let allergies = kitchen.rules().knows_allergies().then(|| OrderAllergy::collect(open.chain(changed)));
+    let mut envelope = RequestEnvelope::new(request, allergies);
+    envelope.erased = Some(Vec::from_iter(erased)).filter(|orders| !orders.is_empty());
+    envelope
 }
 
 pub(super) fn find_held(order: &Order) -> Option<Held> {
@@ -128,7 +135,9 @@ fn outcome(outcome: &FeedOutcome) -> Outcome {
             daily_number: None,
             reopened: false,
         },
-        KitchenNews::Kitchen { status } => News::Kitchen { status: status.clone() },
+        KitchenNews::Kitchen { status } | KitchenNews::Erased { kitchen_status: status, .. } => {
+            News::Kitchen { status: status.clone() }
+        }
         KitchenNews::Escalation { device, failures, within_ms } => {
             News::Escalation { device: device.clone().into(), failures: *failures, within_ms: *within_ms }
         }
