@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use crate::kitchen::allergens::{AVOIDED_MAX, Allergy, Conflict, Statement};
+use crate::kitchen::allergens::{AVOIDED_MAX, Conflict, Statement};
 use crate::kitchen::dish::Allergens;
 
 use super::table::table;
@@ -12,7 +12,7 @@ use super::{raw_items, text, time};
 #[derive(Clone, Debug, Default, clap::Args)]
 pub struct AllergyOptions {
     /// Allergens that the guest avoids, such as nuts,milk.
-    #[arg(long, value_name = "ALLERGENS", value_delimiter = ',', value_parser = Allergy::parse_name)]
+    #[arg(long, value_name = "ALLERGENS", value_delimiter = ',', value_parser = brigade_api::allergy::parse_allergen)]
     avoid: Vec<Allergens>,
     /// Allergens that one dish must avoid, or none; repeat for each dish.
     #[arg(long, value_name = "ALLERGENS", value_parser = parse_own_allergens)]
@@ -43,7 +43,8 @@ impl AllergyOptions {
 }
 
 fn parse_own_allergens(list: &str) -> Result<Allergens, String> {
-    let named: Result<Vec<_>, _> = list.split(',').filter(|_| list != "none").map(Allergy::parse_name).collect();
+    let named: Result<Vec<_>, _> =
+        list.split(',').filter(|_| list != "none").map(brigade_api::allergy::parse_allergen).collect();
     Ok(named?.into_iter().flatten().collect())
 }
 

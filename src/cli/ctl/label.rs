@@ -22,8 +22,8 @@ pub struct Label {
     /// Resolution of the printer. [default: the site's]
     #[arg(long, value_parser = ["203", "300", "600"])]
     dpi: Option<String>,
-    /// Language of the label. [default: the site's]
-    #[arg(long, value_parser = ["en", "de"])]
+    /// Language of the label, such as en or it. [default: the site's]
+    #[arg(long)]
     language: Option<String>,
     /// Output file. [default: standard output, or PIZZA.FORMAT if standard output is a terminal]
     #[arg(long, value_name = "FILE")]

@@ -35,6 +35,21 @@ pub enum Orders {
         #[arg(long)]
         cursor: Option<u64>,
     },
+    /// Find orders by their number, or by the guest's name or phone number.
+    Find {
+        /// Words to search for.
+        #[arg(required = true)]
+        words: Vec<String>,
+    },
+    /// Erase the guest's name, phone number, notes and allergy from a closed order.
+    ///
+    /// This reaches both the main backend and the order's kitchens.
+    Erase {
+        /// Order ID or number, such as 22 or 22@yesterday.
+        id: String,
+        #[command(flatten)]
+        confirm: Confirm,
+    },
     /// Show an order, its pizzas and their job attempts.
     Show {
         /// Order ID or number, such as 22 or 22@yesterday.
@@ -67,7 +82,7 @@ pub enum Orders {
         #[arg(long)]
         within_s: Option<u64>,
         #[command(flatten)]
-        details: Details,
+        details: Box<Details>,
     },
     #[command(flatten)]
     Change(super::order_changes::Change),
@@ -116,6 +131,15 @@ pub struct Details {
     /// Name of the guest.
     #[arg(long)]
     guest: Option<String>,
+    /// The guest's phone number.
+    #[arg(long)]
+    phone: Option<String>,
+    /// How the order reaches its guest.
+    #[arg(long, value_parser = ["pickup", "delivery", "table"])]
+    destination: Option<String>,
+    /// Name or number of the table.
+    #[arg(long)]
+    table: Option<String>,
     /// The shop's own reference for the order.
     #[arg(long)]
     reference: Option<String>,
@@ -135,6 +159,9 @@ impl Details {
             ("ready_at", self.ready_at),
             ("display_number", self.display_number),
             ("guest_name", self.guest),
+            ("phone", self.phone),
+            ("destination", self.destination),
+            ("table", self.table),
             ("reference", self.reference),
             ("kitchen", self.kitchen),
         ];
@@ -151,6 +178,16 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
             let path = format!("/v1/orders?status={}&limit={limit}{cursor}", escape(&status));
             let page = session.client.get(&path).await?;
             session.print(out, &page, list)
+        }
+        Orders::Find { words } => session.print(out, &find_orders(session, &words.join(" ")).await?, list),
+        Orders::Erase { id, confirm } => {
+            let id = resolve_order(session, &id).await?;
+            confirm.ask(&format!("erase the guest of order {id} for good"))?;
+            print_order(
+                session,
+                out,
+                &session.client.send(Method::POST, &format!("{}/erasure", path(&id)), json!({})).await?,
+            )
         }
         Orders::Show { id } => show(session, &resolve_order(session, &id).await?, out).await,
         Orders::Timeline { id } => timeline::run(session, &resolve_order(session, &id).await?, out).await,
@@ -199,6 +236,20 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
             confirm.ask(&format!("throw away pizza {pizza}, and not make it again"))?;
             let path = format!("/v1/pizzas/{}/write-off", escape(&pizza));
             print_order(session, out, &session.client.send(Method::POST, &path, body).await?)
+        }
+    }
+}
+
+/// Returns the newest matches as one page. Each request searches only a part of the orders.
+async fn find_orders(session: &Session, words: &str) -> Result<Value, Failure> {
+    let mut found = Vec::new();
+    let mut cursor = String::new();
+    loop {
+        let page = session.client.get(&format!("/v1/orders?search={}{cursor}", escape(words))).await?;
+        found.extend(page["items"].as_array().into_iter().flatten().cloned());
+        match page["next"].as_str() {
+            Some(next) if found.len() < LIMIT as usize => cursor = format!("&cursor={}", escape(next)),
+            _ => return Ok(json!({ "items": found, "next": null })),
         }
     }
 }
@@ -266,6 +317,8 @@ fn describe(o: &OrderView, json: &Value) -> String {
         ("ended", describe_end(o)),
         ("reason", text(&o.reason)),
     ];
+    let handover = ["destination", "table", "phone"].map(|field| (field, &json[field]));
+    lines.extend(handover.into_iter().filter(|(_, value)| !value.is_null()).map(|(field, value)| (field, text(value))));
     lines.extend(allergies::describe_allergy(json));
     pairs(&lines)
 }

@@ -45,6 +45,11 @@ pub struct Inherited {
 }
 
 impl Inherited {
+    /// Returns the settings with which a new kitchen begins.
+    pub fn for_new_kitchen() -> Self {
+        Self { values: [("guests_keep_days".to_owned(), 90.into())].into(), ..Self::default() }
+    }
+
     /// Ignores the keys that are not shared, and writes the files that the others name. `voucher` is the hash in the code.
     pub fn adopt(settings: NodeSettings, home: &Home, consent: &Consent, voucher: Option<&str>) -> Result<Self> {
         let known = select_inherited(settings, Rules::FIRST).into_iter();

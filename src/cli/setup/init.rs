@@ -152,7 +152,8 @@ impl Args {
             inherited.complete_grant(&mut grant);
             grant.incarnation = restored.incarnation;
         }
-        let (text, _) = compose_configuration(home, &grant, &ports, &inherited, self.sample_menu)?;
+        let settings = if self.restore.is_some() { &inherited } else { &Inherited::for_new_kitchen() };
+        let (text, _) = compose_configuration(home, &grant, &ports, settings, self.sample_menu)?;
         write_configuration(home, &text, files::PUBLIC)?;
         Ok(Written { sync_ms, inherited })
     }

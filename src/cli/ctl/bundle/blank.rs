@@ -46,7 +46,7 @@ fn without_user(text: &str) -> String {
     host.map_or_else(|| text.to_owned(), |host| format!("{scheme}://{host}{}", &rest[end..]))
 }
 
-/// Removes guests' names and notes from a list of orders or incidents. Notes may contain door codes or health data.
+/// Removes the data about guests from a list of orders or incidents.
 pub fn redact_guests(orders: &str) -> String {
     let mut orders = serde_json::from_str(orders).unwrap_or_default();
     redact_guest_fields(&mut orders);
@@ -55,11 +55,13 @@ pub fn redact_guests(orders: &str) -> String {
 
 fn redact_guest_fields(value: &mut serde_json::Value) {
     value.as_array_mut().into_iter().flatten().for_each(redact_guest_fields);
-    let quotes_guest = value.get("words").is_some();
+    // A question's sentence repeats the guest's words or allergens.
+    let quotes_guest =
+        value["kind"].as_str().is_some_and(|kind| kind.starts_with("allerg")) || value.get("words").is_some();
     for (name, field) in value.as_object_mut().into_iter().flatten() {
         match name.as_str() {
-            "note" | "guest_name" | "staff_notes" | "unread" | "words" => *field = REDACTED.into(),
-            "question" if quotes_guest => *field = REDACTED.into(),
+            name if crate::kitchen::personal::is_personal(name, field) => *field = REDACTED.into(),
+            "question" | "message" if quotes_guest => *field = REDACTED.into(),
             _ => redact_guest_fields(field),
         }
     }
@@ -94,6 +96,9 @@ mod tests {
             !redact_guests(r#"[{"question":"kiwi","words":["kiwi"]},{"allergy":{"unread":["kiwi"]}}]"#)
                 .contains("kiwi")
         );
+        let allergy =
+            r#"[{"phone":"lupin","allergy":{"avoid":["lupin"]}},{"kind":"allergy_conflict","question":"lupin"}]"#;
+        assert!(!redact_guests(allergy).contains("lupin"));
     }
 
     #[test]

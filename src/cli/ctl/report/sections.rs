@@ -2,7 +2,7 @@
 
 use jiff::tz::TimeZone;
 
-use brigade_api::kitchen::report::{DeviceFigures, KitchenReport, ReportVolume};
+use brigade_api::kitchen::report::{DeviceFigures, Interruption, KitchenReport, ReportVolume};
 use brigade_report::format_duration;
 
 use crate::cli::ctl::table::{pairs, table};
@@ -137,7 +137,9 @@ fn describe_interruptions(report: &KitchenReport) -> String {
     let Some(interruptions) = &report.interruptions else {
         return "Interruptions were not recorded before release 0.4.0.\n".to_owned();
     };
-    let rows = interruptions.iter().map(|it| {
+    let is_harmless =
+        |it: &&Interruption| it.message.key == "interruption.failover" && it.late_orders + it.wasted_pizzas == 0;
+    let rows = interruptions.iter().filter(|it| !is_harmless(it)).map(|it| {
         let late = format!("{} ({})", it.late_orders, format_duration(it.late_ms));
         [
             format_time(report, &it.at),
