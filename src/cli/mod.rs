@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 use std::sync::LazyLock;
 
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use brigade_kitchen::Rules;
 use brigade_net::exit::{exit_code, format_error};
@@ -20,6 +20,7 @@ pub mod device;
 mod doctor;
 pub mod floor;
 pub mod health;
+mod help;
 pub mod human;
 pub mod local;
 mod mishap;
@@ -98,7 +99,8 @@ enum Command {
 /// Runs the program. The exit code is 0 on success, 1 if the command failed or was refused, 2 for invalid arguments or configuration, 3 if
 /// the kitchen is unreachable, and 70 if the stored data can't be trusted.
 pub fn main() -> ExitCode {
-    let cli = Cli::parse();
+    let matches = help::group_commands(Cli::command()).get_matches();
+    let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     let runtime = match runtime {
         Ok(runtime) => runtime,
@@ -140,7 +142,6 @@ pub fn main() -> ExitCode {
 #[cfg(test)]
 mod tests {
     use anyhow::{Context, anyhow};
-    use clap::CommandFactory;
 
     use super::*;
 

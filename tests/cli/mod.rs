@@ -205,8 +205,8 @@ fn every_help_text_matches_golden_file() {
 fn every_subcommand_has_golden_file() {
     for command in COMMANDS.into_iter().filter(|c| !c.ends_with("help")) {
         let text = help(command);
-        let Some((_, list)) = text.split_once("Commands:\n") else { continue };
-        for line in list.lines().take_while(|line| line.starts_with("  ")) {
+        let lists = text.split("\nCommands").skip(1);
+        for line in lists.flat_map(|list| list.lines().skip(1).take_while(|line| line.starts_with("  "))) {
             let Some(name) = line.split_whitespace().next().filter(|_| !line.starts_with("   ")) else { continue };
             let full = format!("{command} {name}");
             assert!(name == "help" || COMMANDS.contains(&full.trim()), "{full:?} has no golden file");

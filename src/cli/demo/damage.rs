@@ -1,6 +1,7 @@
 //! Finds out from the devices' record what the jams have cost, and whether the kitchen made that worse.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use serde::Serialize;
 
@@ -53,6 +54,24 @@ impl Damage {
     }
 }
 
+/// Counts the burnt pizzas that were in an oven, or on their way in, during an outage.
+pub fn count_burnt_in_outages(facts: &[DeviceFact], outages: &[Range<u64>]) -> usize {
+    let was_caught = |burn: &&DeviceFact| {
+        let is_load = |fact: &&DeviceFact| {
+            fact.event == "started" && fact.op.as_deref() == Some("load") && fact.pizza == burn.pizza
+        };
+        let load_ms = facts.iter().rfind(is_load).map_or(burn.t_ms, |load| load.t_ms);
+        outages.iter().any(|outage| outage.start <= burn.t_ms && load_ms <= outage.end)
+    };
+    facts
+        .iter()
+        .filter(|fact| fact.event == "burnt")
+        .filter(was_caught)
+        .map(|fact| &fact.pizza)
+        .collect::<BTreeSet<_>>()
+        .len()
+}
+
 fn list_jams(facts: &[DeviceFact]) -> Vec<Jam<'_>> {
     let is_jam = |fact: &&DeviceFact| fact.event == "failed" && fact.code.as_deref() == Some("JAMMED");
     let find_end = |jam: &DeviceFact| {
@@ -92,5 +111,7 @@ mod tests {
         };
         assert_eq!(assess(&["robot3"]), Damage { jams: 1, burnt_in_jams: 1, loaded_during_jams: 1 });
         assert_eq!(assess(&["robot3", "robot4"]).loaded_during_jams, 0);
+        let count = |outage: Range<u64>| count_burnt_in_outages(record.facts(), std::slice::from_ref(&outage));
+        assert_eq!([count(950..1_500), count(0..9_000), count(5_001..9_000)], [1, 3, 0]);
     }
 }

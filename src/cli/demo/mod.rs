@@ -299,6 +299,7 @@ async fn cook_orders(
     let floor = args.line.as_deref().map(super::floor::read_floor).transpose()?;
     let bound_ms = report::compute_bound_ms(&placed, line, floor, args.speed);
     let mut report = Report::new(&placed, &orders, &record, &kills, began_ms, bound_ms);
+    report.burnt_in_outages = damage::count_burnt_in_outages(record.facts(), &kitchen.score.lock().outages);
     if args.jam_robots_times.is_some() {
         report.damage = damage::Damage::assess(record.facts(), &kitchen.unloaders);
     }

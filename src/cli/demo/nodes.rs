@@ -63,7 +63,9 @@ pub(super) fn note_outage(kitchen: &Kitchen, node: u64, fault: NodeFault, span: 
     kitchen.client.avoid(node, true);
     kitchen.outages.lock().insert(node, Outage { fault, ends_at: Instant::now() + span });
     if 2 * kitchen.outages.lock().len() > kitchen.nodes.len() {
-        kitchen.score.lock().begin_pause(boottime_ms());
+        let mut score = kitchen.score.lock();
+        score.begin_pause(boottime_ms());
+        score.note_outage(boottime_ms(), span);
     }
 }
 

@@ -13,7 +13,7 @@ use serde::Serialize;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use super::super::local::{Backend, Placed, Plan, Record, Site};
+use super::super::local::{Backend, Placed, Plan, Record, Site, wishes};
 use super::kitchen::Kitchen;
 use super::tally::{LostOrder, Tally, count_items, is_ready, name_lost};
 use super::{Args, invitation, open_kitchen, say};
@@ -152,6 +152,7 @@ async fn open(args: &Args, dir: &Path, backend: &Backend, n: u32, stop: &Cancell
         invitation::warn_about_ports(args, &site);
     }
     let (kitchen, _) = open_kitchen(args, &site, stop).await?;
+    kitchen.client.complete_menu(wishes::CURRENCY).await?;
     say(&format!("{} is open: its API is at {}", site.name(), site.apis().join(",")));
     invitation::print_device_instructions(args, &site);
     Ok(Member { kitchen, site })

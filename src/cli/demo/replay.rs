@@ -11,6 +11,7 @@ use tokio::time::Instant;
 use super::kitchen::Kitchen;
 use super::replayed_day::ReplayedDay;
 use super::{Args, say};
+use crate::cli::local::wishes;
 use crate::cli::local::{Client, Placed};
 use crate::cli::simulate::menu::Menu;
 use crate::cli::simulate::order_file::FileOrders;
@@ -28,6 +29,7 @@ pub struct Replay {
     day: Option<Date>,
     speed: u64,
     has_times_of_day: bool,
+    has_sample_menu: bool,
     /// Number of orders that have been placed.
     placed: usize,
     /// A moment, and the time in the file that it stands for. None until the first order is placed.
@@ -48,7 +50,16 @@ impl Replay {
         let orders = chosen.list_orders().to_vec();
         let menu = PricedMenu::build(&orders, &[menu, chosen.file.added.clone()].concat(), args.currency.as_deref())?;
         let has_times_of_day = chosen.file.clock != Clock::Elapsed;
-        Ok(Self { orders, menu, day: chosen.day, speed: args.speed, has_times_of_day, placed: 0, anchor: None })
+        Ok(Self {
+            orders,
+            menu,
+            day: chosen.day,
+            speed: args.speed,
+            has_times_of_day,
+            has_sample_menu: args.menu.is_none(),
+            placed: 0,
+            anchor: None,
+        })
     }
 
     pub fn list_placed(&self) -> Vec<Placed> {
@@ -61,9 +72,19 @@ impl Replay {
 
     /// Adds the day's recipes to the kitchen's menu, each with the sizes and prices of its orders.
     pub async fn put_recipes(&self, client: &Client) -> Result<()> {
+        let priced = self.menu.recipes.iter().find_map(|recipe| recipe.price.as_ref());
+        let currency = priced.map_or(wishes::CURRENCY, |price| &price.currency);
+        let samples = if self.has_sample_menu { client.complete_menu(currency).await? } else { Vec::new() };
         for recipe in &self.menu.recipes {
             let mut body = json!(recipe.sped_up(self.speed));
             body.as_object_mut().map(|fields| (fields.remove("id"), fields.remove("version")));
+            if samples.iter().any(|id| id == recipe.id.as_str()) {
+                // The day's sales must come from the file alone.
+                let sample = wishes::add_options(body.clone(), currency);
+                for field in ["allergens", "allergen_law"].into_iter().chain(recipe.price.as_ref().map(|_| "options")) {
+                    body[field] = sample[field].clone();
+                }
+            }
             client.put(&format!("/v1/recipes/{}", recipe.id), &body).await?;
         }
         Ok(())

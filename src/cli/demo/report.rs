@@ -30,6 +30,8 @@ pub struct Report {
     pub remade: usize,
     /// Burnt pizzas, according to the devices' record.
     pub burnt: usize,
+    /// Those of them that were in an oven while the visitor had taken away the majority of the nodes, or a robot.
+    pub burnt_in_outages: usize,
     /// Number of times an attempt was executed twice or a pizza was delivered twice, according to the devices' record.
     pub made_twice: usize,
     /// Number of collisions. A collision occurs when a device tries to put something in an occupied place.
@@ -42,8 +44,8 @@ pub struct Report {
     pub unfit_handed_out: usize,
     /// Number of times the leader was killed.
     pub failovers: usize,
-    /// Duration of each failover, in milliseconds. It is measured from when the leader is killed until a device receives the first
-    /// instruction from a new leader.
+    /// Duration of each failover, in milliseconds. It is measured from when the leader is killed until the first device obeys a new
+    /// leader.
     pub failover_ms: Vec<u64>,
     #[serde(flatten)]
     pub damage: Damage,
@@ -85,6 +87,7 @@ impl Report {
             pizzas_delivered: tally.count_delivered(&ids),
             remade: record.remade(),
             burnt: tally.burnt,
+            burnt_in_outages: 0,
             made_twice: tally.made_twice,
             invariants_broken: record.collisions(),
             lost: lost_orders.len(),
@@ -99,9 +102,11 @@ impl Report {
         }
     }
 
-    /// Returns true if nothing was lost, burnt or made twice, and there were no collisions. A pizza that a jam caught in an oven may burn.
+    /// Returns true if nothing was lost, burnt or made twice, and there were no collisions. A pizza that a jam or an outage caught in
+    /// an oven may burn.
     pub fn is_good(&self) -> bool {
-        let needless = self.burnt - self.damage.burnt_in_jams + self.damage.loaded_during_jams;
+        let needless = self.burnt.saturating_sub(self.damage.burnt_in_jams + self.burnt_in_outages)
+            + self.damage.loaded_during_jams;
         self.lost + self.unfit_handed_out + self.made_twice + needless + self.invariants_broken == 0
     }
 
@@ -142,19 +147,21 @@ impl std::fmt::Display for Report {
             false => writeln!(f, "  time     {time:.1} s")?,
         }
         if self.failovers > 0 {
-            let spans: Vec<String> = self.failover_ms.iter().map(u64::to_string).collect();
-            writeln!(
-                f,
-                "  leaders  {} killed; next instruction after {} ms, including idle time",
-                self.failovers,
-                spans.join(", ")
-            )?;
+            let spans: Vec<String> = self.failover_ms.iter().map(|ms| format!("{:.2}", *ms as f64 / 1_000.0)).collect();
+            writeln!(f, "  leaders  {} killed; another node took over in {} s", self.failovers, spans.join(", "))?;
         }
         let Damage { jams, burnt_in_jams, loaded_during_jams } = self.damage;
         if jams > 0 {
             writeln!(
                 f,
                 "  robots   {jams} jammed; {burnt_in_jams} pizzas burnt that were in an oven, {loaded_during_jams} more were loaded"
+            )?;
+        }
+        if self.burnt_in_outages > 0 {
+            writeln!(
+                f,
+                "  outage   {} pizzas burnt while you had stopped too many nodes, or a robot",
+                self.burnt_in_outages
             )?;
         }
         match self.is_good() {

@@ -78,6 +78,10 @@ pub(super) async fn strike(
     }
     say(&format!("{} {robot}", if fault == RobotFault::Jam { "Jammed" } else { "Cut power to" }));
     kitchen.robots.lock().faults.insert(robot.clone(), Some(fault));
+    // The demo's own jams come with a cook, and `damage` judges them more strictly.
+    if cook.is_none() {
+        kitchen.score.lock().note_outage(crate::clock::boottime_ms(), REPAIR_DELAY);
+    }
     kitchen.spawn(repair(kitchen.clone(), robot.clone(), fault, cook));
     Ok(true)
 }

@@ -1,6 +1,7 @@
 //! Keeps the demo's score, and times the steps of each failover. All times and counts come from the devices' record.
 
 use std::collections::{BTreeSet, VecDeque};
+use std::ops::Range;
 
 use serde::Serialize;
 
@@ -36,6 +37,8 @@ pub(super) struct Takeover {
 pub(super) struct Score {
     pub takeovers: VecDeque<Takeover>,
     pub longest_pause_ms: Option<u64>,
+    /// The times in which the visitor had done more damage than a kitchen can bear without burning a pizza.
+    pub outages: Vec<Range<u64>>,
     packed: BTreeSet<String>,
     epoch: u64,
     /// The devices that have power, and obey the present leader.
@@ -57,6 +60,11 @@ impl Score {
     /// Notes that the leader or the majority is gone. A quiet record does not show that, because idle devices record nothing.
     pub fn begin_pause(&mut self, at_ms: u64) {
         self.paused_at_ms.get_or_insert(at_ms);
+    }
+
+    /// Notes a fault that may burn the pizzas in the ovens, and that lasts at most `span`.
+    pub fn note_outage(&mut self, at_ms: u64, span: std::time::Duration) {
+        self.outages.push(at_ms..at_ms + span.as_millis() as u64);
     }
 
     /// Ends the pause of a leader that has kept its place, so that its failover never comes.

@@ -89,13 +89,19 @@ impl Client {
         Some(Line { before: up("prep")?, slots: up("bake")?, after: up("finish")? })
     }
 
-    /// Places orders, cycling through the menu. Returns the orders, or an error if any of them is not accepted.
-    pub async fn place_orders(&self, orders: u32, pizzas: u32, speed: u64) -> Result<Vec<Placed>> {
+    /// Gives the recipes their prices, allergens and options, and returns their IDs.
+    pub(crate) async fn complete_menu(&self, currency: &str) -> Result<Vec<String>> {
         let menu = self.menu().await?;
         for path in menu.iter().map(|id| format!("/v1/recipes/{id}")) {
             let recipe = self.get(&path).await.context("can't get the menu from any node")?;
-            self.put(&path, &wishes::add_options(recipe)).await?;
+            self.put(&path, &wishes::add_options(recipe, currency)).await?;
         }
+        Ok(menu)
+    }
+
+    /// Places orders, cycling through the menu. Returns the orders, or an error if any of them is not accepted.
+    pub async fn place_orders(&self, orders: u32, pizzas: u32, speed: u64) -> Result<Vec<Placed>> {
+        let menu = self.complete_menu(wishes::CURRENCY).await?;
         let mut placed = Vec::new();
         let mut next = menu.iter().cycle();
         for n in 0..orders {

@@ -163,6 +163,7 @@ impl Site {
             peers_trust_network: false,
             tls: None,
             bake_ms_max: BAKE_MS_MAX,
+            guests_keep_days: 0,
             traces: None,
             webhooks: Default::default(),
             access: match &self.token {

@@ -16,6 +16,11 @@ pub fn list_requests(n: u32, id: &str, mut order: Value, speed: u64) -> Vec<(Str
     order["display_number"] = (n + 1).to_string().into();
     order["guest_name"] = NAMES[n as usize % NAMES.len()].into();
     order["reference"] = format!("Shop/{:04}", n + 1).into();
+    match n % 3 {
+        0 => order["destination"] = "pickup".into(),
+        1 => order["destination"] = "delivery".into(),
+        _ => order["table"] = (n % 12 + 1).to_string().into(),
+    }
     // Schedule the order only if it has exactly two pizzas. A larger order could be refused, because it might not be ready in time.
     if n != FOR_LATER || order["items"].as_array().is_none_or(|items| items.len() != 2) {
         return vec![(path, order)];

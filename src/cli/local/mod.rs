@@ -10,7 +10,7 @@ mod keys;
 mod ports;
 pub mod processes;
 pub mod record;
-mod wishes;
+pub(crate) mod wishes;
 
 use std::time::Duration;
 

@@ -112,15 +112,12 @@ impl Record {
     }
 
     /// Returns the failover time, in milliseconds, for each time the leader was killed. A failover is complete as soon as any device
-    /// accepts an instruction from a later tenure. Read-only queries are ignored.
+    /// obeys a later tenure, as on the demo's page.
     pub fn failovers_ms(&self, kills: &[u64]) -> Vec<u64> {
-        let instructed = |f: &&DeviceFact| {
-            f.event == "instructed" && !matches!(f.op.as_deref(), Some("state.get" | "facts.get") | None)
-        };
-        let instructions: Vec<&DeviceFact> = self.0.iter().filter(instructed).collect();
+        let fences: Vec<&DeviceFact> = self.0.iter().filter(|fact| fact.event == "fenced").collect();
         let first_after = |kill: &u64| {
-            let before = instructions.iter().filter(|f| f.t_ms <= *kill).filter_map(|f| f.epoch).max().unwrap_or(0);
-            let next = instructions.iter().filter(|f| f.t_ms > *kill && f.epoch > Some(before));
+            let before = fences.iter().filter(|f| f.t_ms <= *kill).filter_map(|f| f.epoch).max().unwrap_or(0);
+            let next = fences.iter().filter(|f| f.t_ms > *kill && f.epoch > Some(before));
             next.map(|f| f.t_ms - kill).min()
         };
         kills.iter().filter_map(first_after).collect()
@@ -132,10 +129,10 @@ mod tests {
     use super::*;
 
     const RECORD: &str = r#"
-        {"t_ms":1,"device":"robot1","event":"instructed","op":"task.start","epoch":5}
+        {"t_ms":1,"device":"robot1","event":"fenced","epoch":5}
         {"t_ms":2,"device":"robot1","event":"started","pizza":"1.0.0","task":"1.0.0-prep","att":1}
         {"t_ms":3,"device":"robot2","event":"started","pizza":"1.0.0","task":"1.0.0-prep","att":1}
-        {"t_ms":20,"device":"robot1","event":"instructed","op":"state.get","epoch":9}
+        {"t_ms":20,"device":"robot1","event":"fenced","epoch":9}
         {"t_ms":30,"device":"robot1","event":"instructed","op":"ack","epoch":9}
         {"t_ms":40,"device":"robot3","event":"packed","pizza":"1.0.0"}
         {"t_ms":41,"device":"camera3","event":"rejected","pizza":"1.0.0"}
@@ -172,6 +169,6 @@ mod tests {
         assert_eq!(record.remade(), 1);
         assert_eq!(record.delivered(), BTreeMap::from([((1, 0), 1)]), "a rejected pizza is not delivered");
         assert_eq!(record.last_packed_ms(), Some(50));
-        assert_eq!(record.failovers_ms(&[10]), vec![20], "queries do not count");
+        assert_eq!(record.failovers_ms(&[10]), vec![10], "the wait for work does not count");
     }
 }

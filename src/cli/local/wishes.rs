@@ -2,11 +2,14 @@
 
 use serde_json::{Value, json};
 
+/// The currency of the sample menu, unless a replayed file has another.
+pub const CURRENCY: &str = "EUR";
+
 /// Adds a price, ingredients, allergens and options to a recipe returned by `GET /v1/recipes/{id}`. Returns the result as a request body.
-pub fn add_options(mut recipe: Value) -> Value {
+pub fn add_options(mut recipe: Value, currency: &str) -> Value {
     recipe.as_object_mut().map(|fields| (fields.remove("id"), fields.remove("version")));
     let amount = if recipe["title"].as_str().is_some_and(|title| title.starts_with("Mar")) { 850 } else { 1_100 };
-    recipe["price"] = json!({ "amount": amount, "currency": "EUR" });
+    recipe["price"] = json!({ "amount": amount, "currency": currency });
     recipe["allergens"] = json!(["gluten", "milk"]);
     recipe["allergen_law"] = json!("eu");
     recipe["uses"] = json!({ "dough": 250, "mozzarella": 100 });

@@ -41,9 +41,9 @@ def describe(program, words, script):
     yield from describe_usage(name, re.search(r"Usage: (.*)", text)[1])
     for entry in re.split(r"\n(?= {2,6}[-<\[])", text)[1:]:
         yield from describe_argument(name, entry.strip())
-    listed = re.search(r"^Commands:\n((?: .*\n)+)", text, re.MULTILINE)
+    listed = "".join(re.findall(r"^Commands.*:\n((?: .*\n)+)", text, re.MULTILINE))
     if listed:
-        subcommands = {*re.findall(r"^  (\S+)", listed[1], re.MULTILINE), *filter(str.islower, completions)}
+        subcommands = {*re.findall(r"^  (\S+)", listed, re.MULTILINE), *filter(str.islower, completions)}
         for subcommand in sorted(word for word in subcommands - {"help", INTERNAL} if word[0] != "-"):
             yield from describe(program, [*words, subcommand], script)
 
