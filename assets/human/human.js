@@ -4,6 +4,7 @@
 //
 // The page makes no decisions; it only shows the server's latest response. An answer is valid only for the attempt that was on the screen.
 
+import { keepAwake, maySleep } from "./page/alarm/awake.js";
 import { drawHeadline, patch } from "./page/dom.js";
 import { describeProblem, sayHeadline, t as text, translate } from "./page/text.js";
 import { drawTicket } from "./page/ticket.js";
@@ -128,7 +129,8 @@ function draw() {
   drawHeadline(readKitchenHeadline());
   const light = isStale() ? "offline" : desk.light;
   at("light").className = `pill ${LIGHTS[light]}`; set("light", translate("desk.light", light));
-  at("fault").hidden = !fault; set("fault", fault);
+  const notice = fault || (maySleep() && desk.works ? text("page.may_sleep") : "");
+  at("fault").hidden = !notice; set("fault", notice);
   at("presence").hidden = !desk.works; set("presence", text("desk.pause"));
   document.title = t ? what : `${desk.device}: ${what}`;
   drawHands(); drawButtons(buttons()); tick();
@@ -200,8 +202,7 @@ setInterval(() => {
   tick();
 }, DRAW_MS);
 // If the screen turns off, the person is considered away. Browsers allow a wake lock only over HTTPS, or if the server runs on the tablet itself.
-const stayAwake = () => navigator.wakeLock?.request("screen").catch(() => {});
-addEventListener("pointerdown", stayAwake);
-document.addEventListener("visibilitychange", () => { if (!document.hidden) stayAwake(); });
+setInterval(keepAwake, 1_000, true);
+addEventListener("click", () => keepAwake(true));
 globalThis.brigade = { get desk() { return desk; } };
 follow();

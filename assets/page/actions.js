@@ -79,6 +79,8 @@ const titleOrder = o => t("orders.one", { order: nameOrder(o) });
 
 export const cancelOrder = o => confirm(titleOrder(o), [choice("cancel_order", `/v1/orders/${o.id}/cancellation`, { danger: true })], listWishes(o), t("dialog.close"));
 
+export const eraseGuest = o => confirm(titleOrder(o), [choice("erase_guest", `/v1/orders/${o.id}/erasure`, { danger: true, explain: ({ detail, status }) => status === 409 && detail })]);
+
 let tappedAt = -Infinity;
 
 /** Acts without a dialog. The next button moves under the finger, so a double tap counts once. */

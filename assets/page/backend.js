@@ -9,6 +9,7 @@ import * as menu from "./office/menu.js";
 import * as counter from "./office/ordering.js";
 import * as kitchens from "./office/overview.js";
 import * as changes from "./office/rollouts.js";
+import { drawSteadily } from "./steady.js";
 import { describeProblem, t } from "./text.js";
 import { askForToken, closeTokenDialog, describeRefusal, signOutButton } from "./token.js";
 import { formatTime, header } from "./words.js";
@@ -25,7 +26,9 @@ function findRoute() {
   return Object.hasOwn(VIEWS, name) ? { name, id, key: `${name}/${id}` } : { name: "kitchens", id: "", key: "kitchens/" };
 }
 
-function draw() {
+const draw = () => drawSteadily(drawView);
+
+function drawView() {
   const { name, key } = findRoute(), current = chain && shown?.key === key ? shown : null;
   patch(at("head"), header("Brigade", ["kitchens", "compare", "menu", "changes", "counter"], name === "kitchen" ? "kitchens" : name, chain && signOutButton()));
   drawHeadline(headline(name, current));

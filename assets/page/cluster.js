@@ -38,7 +38,9 @@ function listEvents() {
 /** Returns the colour and the state of a replica. */
 export function judgeMember(m) {
   const ready = store.ready.get(m.node), lag = store.led?.members?.find(other => other.node === m.node)?.lag;
-  return ready ? (lag > LAG_MAX ? ["warn", "behind"] : ["good", "ready"]) : ready === false ? ["warn", "not_ready"] : ready === null && isMember() && isReplicaMissing() ? ["bad", "silent"] : ["soft", "unknown"];
+  // The headline knows of a missing replica, and a probe that is late or unanswered does not contradict it.
+  const isVouchedFor = store.headline?.level === "ok" && !isOld() && !isLost();
+  return (ready ?? isVouchedFor) ? (lag > LAG_MAX ? ["warn", "behind"] : ["good", "ready"]) : ready === false ? ["warn", "not_ready"] : ready === null && isMember() && isReplicaMissing() ? ["bad", "silent"] : ["soft", "unknown"];
 }
 
 function member(m) {

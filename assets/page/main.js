@@ -12,6 +12,7 @@ import { beginSession } from "./session.js";
 import { drawControls } from "./shift/controls.js";
 import { redrawOrder } from "./shift/order.js";
 import { useDemoWording } from "./stage/wording.js";
+import { drawSteadily } from "./steady.js";
 import { handleEntry, listeners, pump, startIndex, store } from "./store.js";
 import { drawAfterTaps } from "./taps.js";
 import { t } from "./text.js";
@@ -49,9 +50,11 @@ function draw() {
   const view = findView();
   if (data.kitchen?.demo_url) useDemoWording();
   document.body.dataset.view = view;
-  drawTop(view);
-  for (const [id, drawContent] of Object.entries(VIEWS[view])) fill(id, drawContent());
-  redrawOrder();
+  drawSteadily(() => {
+    drawTop(view);
+    for (const [id, drawContent] of Object.entries(VIEWS[view])) fill(id, drawContent());
+    redrawOrder();
+  });
   counts.draws += 1;
   counts.drawMs = performance.now() - drawnAt;
 }

@@ -1,6 +1,7 @@
 // Opens a dialog that exists only until it is closed, so that it never shows anything from an earlier order.
 
 import { h, patch } from "./dom.js";
+import { drawSteadily } from "./steady.js";
 
 /**
  * @param {string} id
@@ -13,7 +14,7 @@ export function openModal(id, title) {
   document.body.append(dialog);
   dialog.showModal();
   return {
-    draw: (/** @type {unknown[]} */ ...content) => patch(dialog, [h("h2", {}, title), ...content]),
+    draw: (/** @type {unknown[]} */ ...content) => drawSteadily(() => patch(dialog, [h("h2", {}, title), ...content])),
     close: () => dialog.close(),
     isOpen: () => dialog.open,
   };

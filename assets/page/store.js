@@ -20,7 +20,7 @@ const READS = [
   { name: "devices", path: `/v1/devices?${STALE}`, gap: 200, idle: 2_000, wakes: /attempt|device|pizza|escalated|kitchen|incident/ },
   { name: "open", path: `/v1/orders?status=active&order=oldest&limit=40&${STALE}`, gap: 300, idle: 5_000, wakes: /order|pizza|incident/ },
   // A request scans only 2,000 archived orders, so it must begin with the newest.
-  { name: "handout", path: `/v1/orders?status=ready&limit=100&${STALE}`, reversed: true, gap: 1_000, idle: 10_000, wakes: /order/ },
+  { name: "handout", path: `/v1/orders?status=ready&limit=100&${STALE}`, byEnd: true, gap: 1_000, idle: 10_000, wakes: /order/ },
   { name: "later", path: `/v1/orders?status=scheduled&order=oldest&limit=500&${STALE}`, gap: 2_000, idle: 10_000, wakes: /order/ },
   { name: "collected", read: readCollected, gap: 500, idle: 10_000, wakes: /order_changed/ },
   { name: "incidents", path: `/v1/incidents?open=true&${STALE}`, gap: 200, idle: 3_000, wakes: /incident/ },
@@ -90,7 +90,8 @@ async function start(read, now) {
       if (read.name === "headline" && store.headline && json.level !== store.headline.level) readAll();
       store[read.name] = read.whole ? json : json.items ?? json;
       if (read.name === "headline") store.headlineFrom = node;
-      if (read.reversed) json.items.reverse();
+      // An order that becomes ready is appended, so that the others stay where they are.
+      if (read.byEnd) json.items.sort((a, b) => Date.parse(a.ended_at) - Date.parse(b.ended_at) || a.number - b.number);
       if (read.name === "kitchen") noteCharge(json.in_charge);
     }
     if (link.state === "live") store.readAt = performance.now();

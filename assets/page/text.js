@@ -1,9 +1,14 @@
-// Loads the texts of the user's language from assets/text/. To add a language, add its file there, and its code to LANGUAGES.
+// Loads the texts of the user's language. English and German are complete. English fills the gaps of an added language.
 
-const LANGUAGES = { en: "English", de: "Deutsch" };
+const load = name => fetch(new URL(`../text/${name}.json`, import.meta.url)).then(answer => answer.ok ? answer.json() : Promise.reject(new Error(name)));
+const added = await load("added").catch(() => ({}));
+// A language without a name has only the texts for guests.
+const isGuest = document.body.classList.contains("guest");
+const offered = Object.entries(added).map(([code, own]) => [code, own["language.name"]]).filter(([, name]) => name || isGuest);
+const LANGUAGES = { en: "English", de: "Deutsch", ...Object.fromEntries(offered) };
 const wanted = [localStorage.getItem("language") ?? "", ...navigator.languages];
-const language = wanted.map(tag => tag.slice(0, 2)).find(code => code in LANGUAGES) ?? "en";
-export const texts = await (await fetch(new URL(`../text/${language}.json`, import.meta.url))).json();
+const language = wanted.map(tag => tag.split("-")[0]).find(code => Object.hasOwn(LANGUAGES, code)) ?? "en";
+export const texts = { ...await load(language === "de" ? "de" : "en"), ...added[language] };
 
 /** Locale for numbers and dates. */
 export const locale = navigator.languages.find(tag => tag.startsWith(language)) ?? language;

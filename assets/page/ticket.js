@@ -14,8 +14,8 @@ import { describeChoice, listAllergens } from "./words.js";
  *   `for_others` has the allergens that only another guest of the order avoids.
  * @typedef {Statement & Marks & { title: string, side?: boolean, size?: string | null, choices: Choice[], note?: string | null, relevant?: string[] }} Dish
  *   `relevant` limits the unknown allergens that are named.
- * @typedef {{ note?: string | null, words?: string[], staff_notes?: string[] }} Notes
- * @typedef {Marks & Notes & { number?: string, dishes: Dish[] }} Ticket
+ * @typedef {{ note?: string | null, words?: string[], staff_notes?: string[], isBrief?: boolean }} Notes
+ * @typedef {Marks & Notes & { number?: string, destination?: string, dishes: Dish[] }} Ticket
  */
 
 /** @param {Ticket} ticket */
@@ -24,6 +24,7 @@ export const drawTicket = ticket =>
     "span.ticket-body",
     {},
     ticket.number && h("b.ticket-number", {}, ticket.number),
+    Boolean(ticket.destination) && h("b.ticket-destination", {}, ticket.destination),
     drawAllergy(ticket),
     countDishes(ticket.dishes).map(drawDish),
     drawNotes(ticket),
@@ -54,8 +55,8 @@ export const drawDishBands = dishes =>
  * Returns the guest's note, their other words about an allergy, and the staff's notes.
  * @param {Notes} notes
  */
-export const drawNotes = ({ note, words = [], staff_notes = [] }) => [
-  note ? drawNote("ticket.order_note", note) : false,
+export const drawNotes = ({ note, words = [], staff_notes = [], isBrief }) => [
+  note ? h("b.ticket-note", {}, isBrief ? note : t("ticket.order_note", { note })) : false,
   words.map(text => drawNote("ticket.words", text)),
   staff_notes.map(text => h("b.ticket-note.staff", {}, t("label.staff_note", { note: text }))),
 ];

@@ -6,6 +6,7 @@ import { data } from "./data.js";
 import { lazy } from "./lazy.js";
 import { ask, link } from "./link.js";
 import { people } from "./people.js";
+import { drawFindButtons } from "./shift/find.js";
 import { drawQuestions } from "./shift/questions.js";
 import { drawSteps } from "./shift/rescue.js";
 import { drawLater, drawOpen, drawReady, drawSummary, drawUndo } from "./shift/tickets.js";
@@ -35,6 +36,7 @@ const SHIFT = {
   incidents: drawQuestions,
   summary: drawSummary,
   undo: drawUndo,
+  finding: drawFindButtons,
   ready: drawReady,
   orders: drawOpen,
   later: drawLater,

@@ -5,8 +5,8 @@ import { h } from "./dom.js";
 import { isLate, isLost, needsHands } from "./headline.js";
 import { findHoldingQuestion } from "./shift/questions.js";
 import { listSteps } from "./shift/rescue.js";
-import { toPizzaTicket, toTicket } from "./shift/ticket-data.js";
-import { left, store } from "./store.js";
+import { hideGuest, toPizzaTicket, toTicket } from "./shift/ticket-data.js";
+import { findOrderOfPizza, left, store } from "./store.js";
 import { formatHour, t } from "./text.js";
 import { countLines, drawAllergy, drawTicket } from "./ticket.js";
 import { nameBriefly } from "./words.js";
@@ -20,7 +20,7 @@ const BESIDE = { lines: 22, width: 30 }, INSTEAD = { lines: 26, width: 95 };
 /** While staff must empty the ovens by hand, their steps replace the picture. */
 export function wall(drawPicture) {
   if (!store.devices) return [];
-  const ready = needsHands() ? [] : (store.handout ?? []).slice(0, READY_MAX).map(toTicket), isLong = ready.length > 0 && countLines(ready[0], BESIDE.width) > BESIDE.lines;
+  const ready = needsHands() ? [] : (store.handout ?? []).slice(0, READY_MAX).map(hideGuest).map(toTicket), isLong = ready.length > 0 && countLines(ready[0], BESIDE.width) > BESIDE.lines;
   return [needsHands() ? steps() : !isLong && h("div.picture", { key: "picture", id: "wall-picture" }, drawPicture("wall-picture")),
     ready.length > 0 && tickets(ready, isLong),
     h("section.wall-orders", { key: "orders", "aria-label": t("orders.title") }, numbers(), !isLost() && next())];
@@ -42,7 +42,7 @@ function steps() {
     tiles.length > TILES_MAX && h("p.wall-word", { key: "more" }, t("page.more", { count: tiles.length - TILES_MAX })));
 }
 
-const stepTile = ({ key, name, pizza, shown: [level, time, text] }) => h("article.tile.bad.instruction", { key }, h("span.tile-name", {}, name), pizza && drawTilePizza(toPizzaTicket(pizza)),
+const stepTile = ({ key, name, pizza, shown: [level, time, text] }) => h("article.tile.bad.instruction", { key }, h("span.tile-name", {}, name), pizza && findOrderOfPizza(pizza) && drawTilePizza(toPizzaTicket(pizza, hideGuest(findOrderOfPizza(pizza)))),
   h("div", { class: level }, h("b.tile-count", {}, time), h("span.tile-what", {}, text)));
 
 /** A tile has no room for the whole ticket, so it names the pizza and shows its bands. */
@@ -55,7 +55,7 @@ function numbers() {
     all.length ? h("ul.wall-ready", {}, all.slice(0, READY_MAX).map(readyOrder)) : h("p.wall-word.soft", {}, "–"));
 }
 
-const readyOrder = o => h("li", { key: o.id, class: (hasConflict(o) || findHoldingQuestion(o)) && "bad" }, nameBriefly(o),
+const readyOrder = o => h("li", { key: o.id, class: (hasConflict(o) || findHoldingQuestion(o)) && "bad" }, nameBriefly(hideGuest(o)),
   hasConflict(o) ? h("small", {}, t("allergy.stop")) : findHoldingQuestion(o) && h("small", {}, t("wall.too_old")));
 
 /** Returns the number of text lines left for open orders. Ready orders with short IDs take half a line each. */
@@ -68,6 +68,6 @@ function next() {
   const late = o => isLate(left(o.promised_in_ms, "open")), expected = o => o.ready_at_p50 ?? o.promised_at;
   const open = [...(store.open ?? [])].sort((a, b) => late(b) - late(a) || expected(a).localeCompare(expected(b)));
   const more = (store.kitchen?.open_orders ?? open.length) - Math.min(open.length, lines());
-  const row = o => h("li", { key: o.id, class: late(o) && "bad" }, h("b", {}, nameBriefly(o)), late(o) && h("small", {}, t("wall.late")), h("span.due", {}, formatHour(expected(o))));
+  const row = o => h("li", { key: o.id, class: late(o) && "bad" }, h("b", {}, nameBriefly(hideGuest(o))), late(o) && h("small", {}, t("wall.late")), h("span.due", {}, formatHour(expected(o))));
   return h("div", { key: "next" }, h("h2", {}, t("wall.next")), h("ul.wall-next", {}, open.slice(0, lines()).map(row)), more > 0 && h("p.soft", {}, t("page.more", { count: more })));
 }

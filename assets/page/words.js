@@ -26,7 +26,9 @@ const priceFormats = new Map();
 /** Formats an amount that is given in the currency's minor unit. */
 export function formatPrice(amount, currency) {
   const digits = countMinorDigits(currency);
-  if (!priceFormats.has(currency)) priceFormats.set(currency, new Intl.NumberFormat(locale, { style: "currency", currency, maximumFractionDigits: digits }));
+  // XXX is the code for no currency.
+  const style = currency === "XXX" ? { minimumFractionDigits: digits } : { style: "currency", currency };
+  if (!priceFormats.has(currency)) priceFormats.set(currency, new Intl.NumberFormat(locale, { ...style, maximumFractionDigits: digits }));
   return priceFormats.get(currency).format(amount / 10 ** digits);
 }
 
@@ -55,6 +57,9 @@ export const nameOrder = o => (o.guest_name ? [findNumber(o), o.guest_name].filt
 
 /** Returns an order's shortest name. A bare number would read as a count. */
 export const nameBriefly = o => findNumber(o)?.replace(/^\d+$/, "#$&") ?? o.guest_name ?? o.id;
+
+/** Returns where an order goes, such as "Table 4". Empty if it does not say. */
+export const nameDestination = o => [o.destination && translate("label.destination", o.destination), o.table].filter(Boolean).join(" ");
 
 /** Returns an option as it was chosen, such as "2 × Olives (left half)". */
 export function describeChoice(name, { quantity = 1, part = "whole" }) {

@@ -6,7 +6,7 @@ import { describeHeadline, isLost, isOld, needsHands, says } from "../headline.j
 import { sayMessage, t } from "../text.js";
 import { Annunciator } from "./annunciator.js";
 import { maySleep } from "./awake.js";
-import { findSoundState, play, toggleSound } from "./speaker.js";
+import { findSoundState, mayBeMuted, play, toggleSound } from "./speaker.js";
 
 /** The person who stops the kitchen from this screen needs no alarm about it, also not when they add their name. */
 const OWN_HOLD_MS = 60_000;
@@ -79,7 +79,7 @@ export function drawAlertState() {
     h(
       "button.sound",
       { key: "sound", class: state === "on" ? "quiet" : "notice", onclick: toggleSound },
-      t(`page.sound_${state}`),
+      t(state === "on" && mayBeMuted ? "page.sound_silent_mode" : `page.sound_${state}`),
     ),
   ];
 }

@@ -7,6 +7,14 @@ const SOUNDS = {
 };
 const NOTE_S = 0.2;
 
+// Silent mode mutes a page with only Web Audio, unless the page says that it plays media.
+const { audioSession } = /** @type {Navigator & { audioSession?: { type: string } }} */ (navigator);
+if (audioSession) audioSession.type = "playback";
+
+/** True on an iPad or an iPhone that is too old for that. An iPad calls itself a Mac. */
+export const mayBeMuted =
+  !audioSession && /iPhone|iPad|Macintosh/.test(navigator.userAgent) && navigator.maxTouchPoints > 1;
+
 const audio = new AudioContext();
 
 // This runs after a button's own handler, so the notice does not change under the finger.

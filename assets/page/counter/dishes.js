@@ -136,7 +136,9 @@ export class DishList {
       h(
         "small",
         {},
-        offer.sold_out ? t("menu.sold_out") : offer.price && formatPrice(offer.price.amount, offer.price.currency),
+        offer.sold_out
+          ? t("menu.sold_out")
+          : offer.price && offer.price.amount > 0 && formatPrice(offer.price.amount, offer.price.currency),
       ),
       h(
         "small.soft",

@@ -20,6 +20,7 @@ import { Change } from "./change.js";
 import { Conflicts, estimateConflicts } from "./conflicts.js";
 import { DishList } from "./dishes.js";
 import { Guard } from "./guard.js";
+import { drawHandoverFields, readHandover } from "./handover.js";
 import { Line, countItems, formatTotal } from "./line.js";
 import { drawWishes } from "./wishes.js";
 
@@ -47,6 +48,7 @@ function startDraft(page) {
     lines: /** @type {Line[]} */ ([]),
     guard,
     time: "",
+    destination: "",
     isOpen: false,
     isBusy: false,
     fault: "",
@@ -91,12 +93,14 @@ class Counter {
    * @param {OfferView} offer
    */
   add(offer) {
-    const { lines } = this.change ?? this.draft,
+    const { lines, guard } = this.change ?? this.draft,
       same = offer.kind && lines.find(line => line.offer.recipe === offer.recipe && line.isPlain);
     if (same) same.count += 1;
     else lines.push(new Line(offer));
     Line.selected = lines.slice(-1).find(line => !same && line.hasChoices) ?? null;
     this.receipt = null;
+    // The toppings need its room.
+    guard.isPicking = false;
     this.changed();
     if (!same) setTimeout(() => document.querySelector(".cart")?.scrollTo({ top: 1e6 }), 200);
   }
@@ -236,6 +240,7 @@ class Counter {
             this.changed();
           },
         }),
+        drawHandoverFields(draft, field, this.changed),
         field("note", { maxlength: 3000 }),
         draft.time && field("date", { type: "date", value: today, min: today, required: true }),
       ),
@@ -262,6 +267,7 @@ class Counter {
       draft.fault = t("counter.time_passed");
       return this.changed();
     }
+    const handover = readHandover(/** @type {HTMLFormElement} */ (event.target));
     const allergy = draft.guard.readFields(draft.lines, /** @type {HTMLFormElement} */ (event.target));
     Object.assign(draft, { isBusy: Boolean(allergy), fault: allergy ? "" : t("problem.allergen-conflict") });
     this.changed();
@@ -273,6 +279,7 @@ class Counter {
         guest_name,
         note,
         ready_at: readyAt?.toISOString(),
+        ...handover,
         items: draft.lines.map(line => line.toItem()),
         ...fields,
       };

@@ -103,7 +103,8 @@ function changeKind(draft, dish, kind) {
   const defaults = structuredClone(draft.base?.defaults ?? {});
   // A list of traces states nothing about a pizza, and must not become complete for a side.
   if (listFree(dish).length === 0) dish.free_of = [];
-  if (kind === "side") for (const name of [...Object.keys(defaults), "holding_ms", "bake_temp_c"]) delete dish[name];
+  if (kind === "side")
+    for (const name of [...Object.keys(defaults), "holding_ms", "bake_temp_c", "sizes", "options"]) delete dish[name];
   else Object.assign(dish, defaults);
   draft.set(dish, "kind", kind === "side" ? kind : undefined);
 }

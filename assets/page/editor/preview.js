@@ -28,6 +28,13 @@ export function drawPreview(draft, preview, groups) {
   const { errors, warnings, added, removed, changes, more_changes } = preview,
     canSave = errors.length === 0 && added.length + removed.length + changes.length > 0;
   const { upload } = draft;
+  const faults = [
+    ...new Set(
+      errors.map(error =>
+        error.message.key === "import.no_currency" ? t("editor.ask_currency") : describeFinding(error),
+      ),
+    ),
+  ];
   const doubts = [
     ...(draft.conflicts.length > 0 && !draft.upload
       ? [t("editor.conflicts", { names: draft.conflicts.join(", ") })]
@@ -55,11 +62,11 @@ export function drawPreview(draft, preview, groups) {
     upload &&
       (upload.law || /** @type {{ needs_law?: boolean } | undefined} */ (preview.reading)?.needs_law) &&
       drawLaw(upload.law, law => draft.checkFile({ ...upload, law })),
-    section("editor.errors", errors.length, () =>
+    section("editor.errors", faults.length, () =>
       h(
         "ul.findings.bad",
         { role: "list" },
-        errors.map(error => h("li", {}, describeFinding(error))),
+        faults.map(text => h("li", {}, text)),
       ),
     ),
     draft.upload && drawColumns(draft, draft.upload, preview),
@@ -83,10 +90,14 @@ export function drawPreview(draft, preview, groups) {
       scroll(drawDishes(menu, added.slice(0, LISTED_MAX))),
       more(added.length - LISTED_MAX),
     ]),
-    section("editor.details", details.length, () => [
-      scroll(table(["column.field", "column.after", "editor.dishes"], details.slice(0, LISTED_MAX))),
-      more(details.length - LISTED_MAX),
-    ]),
+    details.length > 0 &&
+      h(
+        "details",
+        { key: "details" },
+        h("summary", {}, t("editor.details", { count: details.length })),
+        scroll(table(["column.field", "column.after", "editor.dishes"], details.slice(0, LISTED_MAX))),
+        more(details.length - LISTED_MAX),
+      ),
     errors.length === 0 && !canSave && h("p", { key: "same" }, t("rollout.no_difference")),
     h(
       "div.actions",
@@ -148,7 +159,6 @@ function drawFileOptions(draft, upload, preview) {
           name: "currency",
           maxlength: 3,
           size: 4,
-          placeholder: "EUR",
         }),
       ),
   );

@@ -81,7 +81,7 @@ function drawImport({ id, platform, reference, reason, refused_at }) {
   const conflicts = content?.conflicts ?? [];
   const hasQuestion = content?.unknown_group || conflicts.length > 0;
   const button = (/** @type {string} */ name, /** @type {() => unknown} */ onclick, kind = "") =>
-    h("button", { key: name, class: kind, disabled: chosen.busy === id, onclick }, t(name));
+    h("button", { key: name, "data-tap": reason, class: kind, disabled: chosen.busy === id, onclick }, t(name));
   const choose = (/** @type {string} */ removing) => () => {
     chosen.removing = removing;
     page.redraw();

@@ -9,6 +9,7 @@ import { formatHour, t, translate } from "../text.js";
 import { drawAllergy, drawDishBands, drawNotes } from "../ticket.js";
 import { formatTime, listAllergens, nameOrder, table, tone } from "../words.js";
 import { send } from "./api.js";
+import { addTitles, showOrder } from "./order.js";
 
 /**
  * Translates a kitchen's sentence. A kitchen of another release may use a key that this page does not know.
@@ -61,7 +62,7 @@ function drawEscalation(escalation) {
   // If the request fails, the button remains.
   const button = h(
     "button.quiet",
-    { onclick: () => send("POST", `/v1/escalations/${id}/acknowledgement`, {}) },
+    { "data-tap": id, onclick: () => send("POST", `/v1/escalations/${id}/acknowledgement`, {}) },
     t("backend.mark_seen"),
   );
   return h(
@@ -106,13 +107,11 @@ function drawOrder(order, titles) {
         : order.scheduled
           ? "scheduled"
           : order.status;
-  const dishes = order.items
-    .map(item => (typeof item === "string" ? item : item.recipe))
-    .map(recipe => titles.get(recipe) || recipe);
+  const titled = addTitles(order, titles);
   return h(
     "tr",
     { key: order.id },
-    h("td", { title: order.id }, nameOrder(order)),
+    h("td", { title: order.id }, h("button.quiet", { onclick: () => showOrder(order, titles) }, nameOrder(order))),
     h(
       "td",
       { class: tone(order.status) },
@@ -122,7 +121,12 @@ function drawOrder(order, titles) {
     drawCells([
       order.ready_at_p50 ? formatTime(order.ready_at_p50) : "–",
       order.kitchen ? linkKitchen(order.kitchen, order.kitchen_name ?? order.kitchen) : "–",
-      [dishes.join(", "), drawWarnings(order, dishes)],
+      [
+        listItems(titled)
+          .map(({ title }) => title)
+          .join(", "),
+        drawWarnings(order, titled),
+      ],
       formatTime(order.promised_at),
       order.client.replace(/^operator:/, ""),
     ]),
@@ -132,10 +136,9 @@ function drawOrder(order, titles) {
 /**
  * Returns an order's allergy and its notes.
  * @param {OrderView} order
- * @param {string[]} dishes The title of each item.
+ * @param {any} titled The same order with the titles of its dishes.
  */
-function drawWarnings(order, dishes) {
-  const titled = /** @type {any} */ ({ ...order, lines: dishes.map(title => ({ title, options: [] })) });
+function drawWarnings(order, titled) {
   return h(
     "span.ticket-body",
     {},

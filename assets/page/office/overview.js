@@ -9,6 +9,7 @@ import { read, readIfAllowed } from "./api.js";
 import { drawAnswers } from "./import-groups.js";
 import { drawImports, isAboutImports, loadImports } from "./imports.js";
 import { drawEscalations, drawOrders, drawStatus, linkKitchen, say } from "./lists.js";
+import { drawFindButton } from "./order.js";
 import { KitchenSearch } from "./search.js";
 
 /** The menu is needed only for the titles of dishes, and the backend must merge it from all kitchens. */
@@ -77,7 +78,7 @@ export const draw = ({ kitchens, orders, escalations, imports, groups }) => [
   drawImports(imports),
   drawEscalations(escalations.filter(escalation => !isAboutImports(escalation) || imports.length === 0)),
   h("h2", { key: "title" }, t("view.kitchens")),
-  search.draw(kitchens),
+  search.draw(kitchens, drawFindButton(menu.titles)),
   h("div.cards", { key: "cards" }, kitchens.items.map(drawCard)),
   drawOrders(orders, menu.titles),
   drawAnswers(groups),

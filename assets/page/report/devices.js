@@ -16,7 +16,7 @@ export const drawFindings = ({ findings }) =>
   );
 
 /** @param {DeviceFigures} device */
-function describeDevice({ id, working_ms, waiting_ms, down_ms, failures, wasted_pizzas }) {
+function describeDevice({ id, kind, working_ms, waiting_ms, down_ms, failures, wasted_pizzas }) {
   const total = working_ms + (waiting_ms ?? NaN) + (down_ms ?? NaN),
     mark = (/** @type {number | null | undefined} */ count) =>
       h("span", { class: Boolean(count) && "bad" }, formatCount(count));
@@ -30,7 +30,10 @@ function describeDevice({ id, working_ms, waiting_ms, down_ms, failures, wasted_
           ["bad", Number(down_ms) / total],
         ),
     ],
-    ...[working_ms, waiting_ms, down_ms].map(formatDuration),
+    formatDuration(working_ms),
+    // A camera nearly always waits.
+    kind === "camera" ? "" : formatDuration(waiting_ms),
+    formatDuration(down_ms),
     mark(failures),
     mark(wasted_pizzas),
   ];
@@ -64,9 +67,14 @@ export function drawDevices({ devices }) {
   );
 }
 
-/** @param {KitchenReport} report */
+/**
+ * A failover that the devices did not notice, and that cost nothing, is only in the workbook.
+ * @param {KitchenReport} report
+ */
 export function drawInterruptions(report) {
-  const { interruptions } = report;
+  const interruptions = report.interruptions?.filter(
+    it => it.message.key !== "interruption.failover" || it.late_orders + it.wasted_pizzas > 0,
+  );
   if (!interruptions) return drawPanel("interruptions", h("p.soft", {}, t("report.not_recorded")));
   if (interruptions.length === 0) return null;
   const describeLength = (/** @type {Interruption} */ { kind, duration_ms }) =>

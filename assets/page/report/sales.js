@@ -66,10 +66,7 @@ export function drawTotals(report) {
     drawFigure(
       formatCount(totals.late_orders),
       "late",
-      t("report.lateness", {
-        median: describeLateness(totals.lateness_p50_ms),
-        worst: describeLateness(totals.lateness_p90_ms),
-      }),
+      t("report.lateness", { median: describeLateness(totals.lateness_p50_ms) }),
     ),
     drawFigure(
       formatCount(totals.wasted_pizzas),

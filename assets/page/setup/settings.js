@@ -14,6 +14,7 @@ const OMITTED = {
   oven_cleaning_ms: 0,
   one_door_ovens: [],
   guarded_cell: false,
+  label_printer: "",
 };
 
 /** @type {Record<string, Record<string, "s" | "min" | "h" | "">>} The numbers in each group, with their units of time. */
@@ -77,6 +78,13 @@ export const drawSettings = () =>
     return [
       ["orders", "cleaning"].map(group =>
         h("fieldset", {}, h("legend", {}, t(`settings.${group}`)), h("div.fields", {}, draw(group))),
+      ),
+      field(
+        t("setting.label_printer"),
+        textInput(values.label_printer, text => setter("label_printer")(text.trim()), {
+          name: "label_printer",
+          placeholder: "192.168.1.50",
+        }),
       ),
       h(
         "details",

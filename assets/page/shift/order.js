@@ -1,40 +1,68 @@
-// The dialog behind an open ticket: the state of each pizza, and the actions on the order.
+// The dialog behind an open ticket or a search: the state of each pizza, and the actions on the order.
 
 /** @import { Order } from "../data.js" */
 
 import { may } from "../access.js";
-import { cancelOrder, changePizza, editOrder, remake, removeSide, showTimeline } from "../actions.js";
+import {
+  cancelOrder,
+  changePizza,
+  editOrder,
+  eraseGuest,
+  handOut,
+  rejectReady,
+  remake,
+  removeSide,
+  showTimeline,
+  undoHandOut,
+} from "../actions.js";
 import { drawAddendumButton } from "../allergy-actions.js";
 import { describeAllergy } from "../allergy.js";
-import { data } from "../data.js";
 import { h, patch } from "../dom.js";
 import { isStopped } from "../headline.js";
 import { listItems, toDish } from "../items.js";
+import { labelButton } from "../labels.js";
+import { ask } from "../link.js";
+import { canUndo, findOrder } from "../store.js";
 import { t, translate } from "../text.js";
 import { drawAllergy, drawNotes, drawWishes } from "../ticket.js";
-import { formatTime, nameOrder, tone } from "../words.js";
+import { formatTime, nameDestination, nameOrder, tone } from "../words.js";
 
 const dialog = /** @type {HTMLDialogElement} */ (document.getElementById("order"));
-let shown = "";
+/** An order that no list of the page has is read at this interval. */
+const READ_MS = 1_000;
+/** @type {{ order: Order, stage: string, readAt: number } | null} */
+let shown = null;
+
+const findStage = (/** @type {Order} */ { status }) => (["ACCEPTED", "IN_PROGRESS"].includes(status) ? "OPEN" : status);
 
 // Each button leads to a dialog or a view of its own, so this one gets out of the way first.
 dialog.addEventListener("click", ({ target }) => target instanceof HTMLButtonElement && dialog.close(), {
   capture: true,
 });
 
-/** @param {string} id */
-export function openOrder(id) {
-  shown = id;
+/** @param {Order} order */
+export function openOrder(order) {
+  shown = { order, stage: findStage(order), readAt: -Infinity };
   dialog.showModal();
   redrawOrder();
   /** @type {HTMLElement | null} */ (dialog.querySelector(".close"))?.focus();
 }
 
-/** Closes the dialog once its order is ready or cancelled. */
+/** Closes the dialog once its order is ready, handed out or cancelled, because its actions then change. */
 export function redrawOrder() {
-  if (!dialog.open) return;
-  const order = [...(data.open ?? []), ...(data.later ?? [])].find(({ id }) => id === shown);
-  if (order) patch(dialog, [drawOrder(order)]);
+  if (!dialog.open || !shown) return;
+  const own = shown;
+  const listed = findOrder(own.order.id);
+  if (listed) own.order = listed;
+  else if (performance.now() > own.readAt + READ_MS) {
+    own.readAt = performance.now();
+    // The page's headline reports a lost connection.
+    ask(`/v1/orders/${own.order.id}?consistency=stale`).then(
+      ({ json }) => Object.assign(own, { order: json }),
+      () => {},
+    );
+  }
+  if (findStage(own.order) === own.stage) patch(dialog, [drawOrder(own.order)]);
   else dialog.close();
 }
 
@@ -48,9 +76,11 @@ export function describeRemakes({ discarded }) {
 
 /** @param {Order} order */
 function drawOrder(order) {
-  const path = `/v1/orders/${order.id}`,
-    forecast = !order.scheduled && !isStopped() && order.ready_at_p50;
+  const forecast = !order.scheduled && !isStopped() && order.ready_at_p50;
   const facts = [
+    findStage(order) !== "OPEN" && translate("order", order.status),
+    nameDestination(order),
+    order.phone,
     t("orders.promised", { time: formatTime(order.promised_at) }),
     forecast && t("orders.ready_at", { time: formatTime(forecast) }),
     order.reference,
@@ -68,16 +98,42 @@ function drawOrder(order) {
       listItems(order).map((item, n) => drawItem(item, n, order)),
     ),
     drawNotes(describeAllergy(order)),
-    h(
-      "div.row",
-      { key: "buttons" },
-      may(`${path}/items`, "PUT") && h("button.main.edit", { onclick: () => editOrder(order) }, t("orders.edit")),
-      drawAddendumButton(order),
-      h("button.timeline", { onclick: () => showTimeline(order) }, t("timeline.show")),
-      may(`${path}/cancellation`) && h("button.bad", { onclick: () => cancelOrder(order) }, t("action.cancel_order")),
-      h("button.close.end", {}, t("dialog.close")),
-    ),
+    h("div.row", { key: "buttons" }, drawActions(order), h("button.close.end", {}, t("dialog.close"))),
   );
+}
+
+/** @param {Order} order */
+function drawActions(order) {
+  const path = `/v1/orders/${order.id}`;
+  const timeline = h("button.timeline", { onclick: () => showTimeline(order) }, t("timeline.show"));
+  const erase =
+    may(`${path}/erasure`) && h("button.bad.erase", { onclick: () => eraseGuest(order) }, t("action.erase_guest"));
+  const drawTap = (/** @type {string} */ label, /** @type {(order: Order) => void} */ act) =>
+    may(`${path}/collection`) &&
+    h("button.main", { "data-tap": JSON.stringify([order.id, order.allergy]), onclick: () => act(order) }, label);
+  const [pizza] = order.pizzas;
+  switch (findStage(order)) {
+    case "OPEN":
+      return [
+        may(`${path}/items`, "PUT") && h("button.main.edit", { onclick: () => editOrder(order) }, t("orders.edit")),
+        drawAddendumButton(order),
+        timeline,
+        may(`${path}/cancellation`) && h("button.bad", { onclick: () => cancelOrder(order) }, t("action.cancel_order")),
+      ];
+    case "READY":
+      return [
+        drawTap(t("todo.hand_out"), handOut),
+        drawAddendumButton(order),
+        pizza && labelButton(order),
+        pizza &&
+          may(`/v1/pizzas/${pizza.id}/remake`) &&
+          h("button", { onclick: () => rejectReady(order) }, t("todo.reject")),
+        timeline,
+        erase,
+      ];
+    default:
+      return [canUndo(order) && drawTap(t("todo.undo", { order: nameOrder(order) }), undoHandOut), timeline, erase];
+  }
 }
 
 /**
@@ -88,7 +144,8 @@ function drawOrder(order) {
  */
 function drawItem(item, n, order) {
   const pizza = order.pizzas.at(n),
-    isStarted = pizza && pizza.state !== "QUEUED";
+    isOpen = findStage(order) === "OPEN",
+    isStarted = isOpen && pizza && pizza.state !== "QUEUED";
   const isRemovable = pizza
     ? may(`/v1/pizzas/${pizza.id}/cancellation`)
     : order.items.length > 1 && may(`/v1/orders/${order.id}/items`, "PUT");
@@ -105,7 +162,8 @@ function drawItem(item, n, order) {
     isStarted &&
       may(`/v1/pizzas/${pizza.id}/remake`) &&
       h("button.remake", { key: "remake", onclick: () => remake(pizza, order) }, t("decision.remake")),
-    isRemovable &&
+    isOpen &&
+      isRemovable &&
       h(
         "button.remove",
         {

@@ -61,6 +61,7 @@ function drawQuestion(incident) {
       "button",
       {
         key: decision,
+        "data-tap": `${id} ${message.values.variant}`,
         class: kind === "allergy_conflict" && decision === "hand_out" ? "bad" : "main",
         disabled: !may(`/v1/incidents/${id}/decision`),
         onclick: () => decide(incident, decision),

@@ -7,21 +7,23 @@ import { h } from "../dom.js";
 import { listItems, toDish } from "../items.js";
 import { findOrderOfPizza } from "../store.js";
 import { drawTicket } from "../ticket.js";
-import { nameBriefly, nameOrder } from "../words.js";
+import { nameBriefly, nameDestination, nameOrder } from "../words.js";
 
 /** @param {Order} order */
 export const toTicket = order => ({
   number: nameOrder(order),
+  destination: nameDestination(order),
   dishes: listItems(order).map(item => toDish({ ...item, relevant: order.allergy?.avoid ?? [] })),
   ...describeAllergy(order),
 });
 
 /**
- * Returns the ticket of an order that is not ready. Its allergens appear once staff hand it out, but "ask staff" appears at once.
+ * Returns the ticket for the grid. It lists the dishes' allergens only once an order with an allergy is ready. "Ask staff" always appears.
  * @param {Order} order
  */
-export function toOpenTicket(order) {
-  const ticket = toTicket(order);
+export function toGridTicket(order) {
+  const ticket = { ...toTicket(order), isBrief: true };
+  if (order.status === "READY" && order.allergy) return ticket;
   const hidden = { allergens: [], allergen_details: {}, allergens_unknown: [] };
   return { ...ticket, dishes: ticket.dishes.map(dish => ({ ...dish, ...hidden })) };
 }
@@ -40,6 +42,16 @@ export function toPizzaTicket(id, order = findOrderOfPizza(id)) {
   const number = order.guest_name ? ticket.number : nameBriefly(order);
   return { ...ticket, number, dishes: dish ? [dish] : [] };
 }
+
+/**
+ * Guests can see the wall, so it names nobody. A platform may give a name as the order's number.
+ * @param {Order} order
+ */
+export const hideGuest = order => ({
+  ...order,
+  guest_name: undefined,
+  display_number: /\d/.test(order.display_number ?? "") ? order.display_number : undefined,
+});
 
 /**
  * Every request to handle a pizza shows this, so that staff can tell it from a similar pizza.

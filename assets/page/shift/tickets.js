@@ -16,9 +16,10 @@ import { t } from "../text.js";
 import { countLines, drawTicket } from "../ticket.js";
 import { clock, formatTime, nameOrder } from "../words.js";
 import { judgeOpen, judgeReady } from "./age.js";
+import { findOrders } from "./find.js";
 import { describeRemakes, openOrder } from "./order.js";
 import { isBlocked } from "./questions.js";
-import { toOpenTicket, toTicket } from "./ticket-data.js";
+import { toGridTicket } from "./ticket-data.js";
 
 const LATER_MAX = 40;
 /** A ticket with more lines than this takes a second column, and with twice as many the whole row. */
@@ -33,7 +34,7 @@ export function drawOpen() {
   const more = (data.kitchen?.open_orders ?? 0) - data.open.length;
   return [
     ...data.open.map(drawOpenTicket),
-    more > 0 && h("p.soft.across", { key: "more" }, t("page.more", { count: more })),
+    more > 0 && h("button.across", { key: "more", onclick: findOrders }, t("page.more", { count: more })),
     data.open.length + listReady().length === 0 && h("p.soft.across.empty", { key: "none" }, t("orders.none")),
   ];
 }
@@ -55,7 +56,12 @@ export const drawSummary = () =>
 export function drawUndo() {
   const order = data.collected?.find(it => canUndo(it) && may(`/v1/orders/${it.id}/collection/undo`));
   return [
-    order && h("button.quiet", { onclick: () => undoHandOut(order) }, t("todo.undo", { order: nameOrder(order) })),
+    order &&
+      h(
+        "button.quiet",
+        { "data-tap": order.id, onclick: () => undoHandOut(order) },
+        t("todo.undo", { order: nameOrder(order) }),
+      ),
   ];
 }
 
@@ -79,7 +85,7 @@ function findWidth(ticket) {
  * @param {Order} order
  */
 function drawReadyTicket(order) {
-  const ticket = toTicket(order),
+  const ticket = toGridTicket(order),
     { ageMs, hasWaited } = judgeReady(order, readClock()),
     [pizza] = order.pizzas;
   return h(
@@ -92,7 +98,11 @@ function drawReadyTicket(order) {
     },
     h(
       "button.face.handout",
-      { disabled: !may(`/v1/orders/${order.id}/collection`), onclick: () => handOut(order) },
+      {
+        "data-tap": JSON.stringify(ticket),
+        disabled: !may(`/v1/orders/${order.id}/collection`),
+        onclick: () => handOut(order),
+      },
       drawFace(ticket, clock(ageMs)),
       order.reference && h("small.reference", {}, order.reference),
       h("b.foot", {}, t(hasConflict(order) ? "allergy.ask_again" : "todo.hand_out")),
@@ -115,7 +125,7 @@ function drawReadyTicket(order) {
 
 /** @param {Order} order */
 function drawOpenTicket(order) {
-  const ticket = toOpenTicket(order),
+  const ticket = toGridTicket(order),
     { tone, ageMs, state } = judgeOpen(order, readClock(), !isStopped());
   const packed = order.pizzas.filter(pizza => pizza.state === "PACKED").length;
   const notes = [
@@ -129,7 +139,7 @@ function drawOpenTicket(order) {
     { key: order.id, class: findWidth(ticket), "data-tone": hasConflict(order) ? "bad" : tone },
     h(
       "button.face",
-      { "aria-haspopup": "dialog", onclick: () => openOrder(order.id) },
+      { "aria-haspopup": "dialog", onclick: () => openOrder(order) },
       drawFace(ticket, ageMs === null ? t("orders.promised", { time: formatTime(order.promised_at) }) : clock(ageMs)),
       notes.length > 0 && h("small.foot", {}, notes.join(" · ")),
     ),

@@ -65,6 +65,7 @@ function drawPrecaution(tasks) {
       h(
         "button.main",
         {
+          "data-tap": unclaimed.map(({ id }) => id).join(),
           disabled: !may(`/v1/incidents/${unclaimed[0].id}/claim`),
           onclick: () => tapOnce(label, () => postEach(unclaimed, "claim", () => sign(label))),
         },
@@ -80,7 +81,7 @@ function drawResume() {
   const label = t("action.kitchen_resume");
   return drawStep(
     "resume",
-    h("button.main", { onclick: () => tapOnce(label, () => post("/v1/kitchen/resume")) }, label),
+    h("button.main", { "data-tap": "resume", onclick: () => tapOnce(label, () => post("/v1/kitchen/resume")) }, label),
   );
 }
 
@@ -121,7 +122,11 @@ function drawPlace(tasks, title) {
         {},
         h(
           "button.main",
-          { disabled: !may(`/v1/incidents/${first.id}/decision`), onclick: () => tapOnce(label, answer) },
+          {
+            "data-tap": label,
+            disabled: !may(`/v1/incidents/${first.id}/decision`),
+            onclick: () => tapOnce(label, answer),
+          },
           label,
         ),
       ),

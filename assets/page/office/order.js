@@ -1,0 +1,79 @@
+// One order at head office, with the actions that its state allows.
+
+/** @import { OrderView } from "backend-api" */
+
+import { Addendum } from "../addendum.js";
+import { h } from "../dom.js";
+import { openFinder } from "../finder.js";
+import { listItems, toDish } from "../items.js";
+import { describeAllergy } from "../allergy.js";
+import { openModal } from "../modal.js";
+import { t, translate } from "../text.js";
+import { drawTicket } from "../ticket.js";
+import { formatTime, nameDestination, nameOrder } from "../words.js";
+import { ask, send } from "./api.js";
+
+/** @typedef {Map<string, string | undefined>} Titles The titles of the dishes, by recipe. */
+
+/** @param {Titles} titles */
+export const drawFindButton = titles =>
+  h("button.find", { key: "find", onclick: () => openFinder(ask, order => showOrder(order, titles)) }, t("find.title"));
+
+/**
+ * The backend's orders have no names, and no allergens, for their dishes.
+ * @param {OrderView} order
+ * @param {Titles} titles
+ * @returns {any}
+ */
+export const addTitles = (order, titles) => ({
+  ...order,
+  lines: order.items
+    .map(item => (typeof item === "string" ? item : item.recipe))
+    .map(recipe => ({ title: titles.get(recipe) || recipe, options: [] })),
+});
+
+/**
+ * @param {OrderView} order
+ * @param {Titles} titles
+ */
+export function showOrder(order, titles) {
+  const modal = openModal("office-order", t("orders.one", { order: nameOrder(order) }));
+  const named = addTitles(order, titles);
+  const isOpen = ["new", "in_progress"].includes(order.classic_status);
+  const [action, route] = isOpen ? ["cancel_order", "cancellation"] : ["erase_guest", "erasure"];
+  const facts = [
+    translate("order", order.status),
+    order.kitchen_name,
+    formatTime(order.promised_at),
+    nameDestination(order),
+    order.phone,
+    order.reference,
+  ];
+  const carryOut = async () => {
+    const { json, fault } = await send("POST", `/v1/orders/${order.id}/${route}`, {});
+    if (fault) draw(false, fault);
+    else showOrder(json, titles);
+  };
+  const amend = () => {
+    modal.close();
+    return new Addendum(named, ask);
+  };
+  const draw = (isAsking = false, fault = "") =>
+    modal.draw(
+      h("p.soft", {}, facts.filter(Boolean).join(" · ")),
+      drawTicket({ dishes: listItems(named).map(toDish), ...describeAllergy(named) }),
+      isOpen && order.cancel_requested && h("p.warn", {}, translate("order", "cancelling")),
+      isAsking && h("p.warn", {}, t(`action.${action}.note`)),
+      fault ? h("p.bad", { role: "alert" }, fault) : false,
+      h(
+        "div.row",
+        { key: String(isAsking) },
+        !isAsking && (isOpen || order.status === "READY") && h("button", { onclick: amend }, t("allergy.add")),
+        isAsking
+          ? h("button.danger", { "data-tap": order.id, onclick: carryOut }, t("dialog.confirm"))
+          : h("button.bad", { onclick: () => draw(true) }, t(`action.${action}`)),
+        h("button.end", { onclick: modal.close }, t("dialog.close")),
+      ),
+    );
+  draw();
+}
