@@ -8,6 +8,7 @@
 mod allergies;
 mod changes;
 mod database;
+mod guests;
 mod harness;
 mod hidden_truth;
 mod killed;
