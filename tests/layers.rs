@@ -182,13 +182,13 @@ fn state_machine_does_not_use_clocks_randomness_or_floats() {
 }
 
 #[test]
-fn readme_and_crate_docs_refer_to_existing_entry_points() {
+fn tour_and_crate_docs_refer_to_existing_entry_points() {
     let entry_points = [
         ("crates/kitchen/src/orders/pizza.rs", "pub fn advance"),
         ("crates/controller/src/leader/dispatch.rs", "pub fn due"),
         ("crates/controller/src/leader/tenure.rs", "pub async fn take_charge"),
     ];
-    for page in ["README.md", "src/lib.rs"] {
+    for page in ["docs/develop/architecture.md", "src/lib.rs"] {
         let text = fs::read_to_string(root().join(page)).expect("the page exists");
         for (file, _) in entry_points {
             assert!(text.contains(file), "{page} does not mention {file}");
