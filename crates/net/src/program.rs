@@ -67,6 +67,7 @@ impl Program {
         let complaint = String::from_utf8_lossy(&output.stderr);
         match output.status.success() {
             true => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
+            false if complaint.trim().is_empty() => Err(format!("it ends with {}", output.status)),
             false => Err(format!("it ends with {}: {:.COMPLAINT_CHARS_MAX$}", output.status, complaint.trim())),
         }
     }

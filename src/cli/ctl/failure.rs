@@ -177,7 +177,7 @@ fn hint(word: &str) -> Option<&'static str> {
         "events-gone" => Some("omit --after to start with the oldest stored event"),
         "outcome-unknown" | "time-limit" => Some("before you try again, check brigade ctl audit for the request"),
         "unknown-route" | "method-not-allowed" => {
-            Some("check --api, and make sure that ctl is not newer than the replicas")
+            Some("check whether --api should name a kitchen or the backend, and that this server is not older than ctl")
         }
         "foreign-origin" => Some("use an IP address in --api"),
         "too-many-requests" | "too-many-streams" => Some("wait a few seconds, and try again"),

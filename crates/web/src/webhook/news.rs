@@ -58,7 +58,9 @@ fn write_news(topic: &str, source: &str, list: &ProblemList, told: &str) -> Opti
             .map(|all| format!("Still: {all}")),
     ];
     let (kind, closing) = match state.iter().map(|code| split_code(code).0).min() {
-        None if is_upkeep => ("kitchen.upkeep_ok", Some("The problems with backups, disks or alerts have ended.")),
+        None if is_upkeep => {
+            ("kitchen.upkeep_ok", Some("No problem with backups, disks, alerts or an upgrade remains."))
+        }
         None => ("kitchen.ok", Some("All well.")),
         Some(_) if is_upkeep => ("kitchen.upkeep", None),
         Some(Severity::Alarm) => ("kitchen.alarm", None),

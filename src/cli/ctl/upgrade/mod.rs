@@ -32,6 +32,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 const SWITCH_PATIENCE: Duration = Duration::from_secs(600);
 /// Time for an election, and for the reports of nodes that have just started.
 const PATIENCE: Duration = Duration::from_secs(10);
+const NOT_ORDERED: &str = "none: it has nothing to finish, or is not ready. Its page at head office shows its nodes";
 
 #[derive(Clone, Debug, Default, Subcommand)]
 pub enum Upgrade {
@@ -221,7 +222,7 @@ fn show(view: &UpgradeView) -> String {
 fn show_orders(orders: &Items<OrderedFinishView>) -> String {
     let describe = |order: &OrderedFinishView| match order.rules {
         Some(rules) => [text(&order.kitchen), format!("switches to rules version {rules}")],
-        None => [text(&order.kitchen), "none: it is not ready, or has nothing to finish".to_owned()],
+        None => [text(&order.kitchen), NOT_ORDERED.to_owned()],
     };
     table(["KITCHEN", "ORDER"], orders.items.iter().map(describe))
 }

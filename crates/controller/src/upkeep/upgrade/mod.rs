@@ -87,11 +87,13 @@ impl State {
 
 impl Upkeep {
     pub fn describe_upgrade(&self) -> UpgradeView {
-        let describe_node = |Member { node, report, .. }: Member| {
+        let describe_node = |Member { node, is_responding, report, .. }: Member| {
             let mut view = NodeUpgradeView::default();
             view.node = node;
             view.version = self.node.find_release(node);
-            if let Some(installed) = report.upgrade.installed {
+            if !is_responding {
+                view.waits_for = Some("the node does not answer".to_owned());
+            } else if let Some(installed) = report.upgrade.installed {
                 view.installed = installed.release;
                 view.waits_for = Some(installed.waits_for);
             }

@@ -49,6 +49,8 @@ struct Standing {
     node: NodeId,
     is_steady: bool,
     has_installed: bool,
+    /// True if the installed program has not passed its check.
+    is_unproven: bool,
     release: Option<String>,
 }
 
@@ -61,6 +63,11 @@ fn find_obstacle(scene: &Scene, record: &Record, request: &TurnRequest) -> Optio
         Some(format!("node {} has the turn, until it is back and steady", turn.node))
     } else if others().count() == scene.members.len() {
         Some(format!("node {} is not a member", request.node))
+    } else if request.release.is_none() && scene.members.iter().any(|it| it.node == request.node && it.is_unproven) {
+        Some(format!(
+            "node {} would start a program that has not passed its check: see brigade ctl upgrade",
+            request.node
+        ))
     } else if let Some(other) = others().find(|other| !other.is_steady) {
         Some(format!("node {} is down or behind, or has been healthy for less than 20 s", other.node))
     } else if record.turn.is_some() {
@@ -126,6 +133,7 @@ impl Upkeep {
             node,
             is_steady: self.is_steady(node),
             has_installed: report.upgrade.installed.is_some(),
+            is_unproven: report.upgrade.installed.is_some_and(|program| program.release.is_none()),
             release: self.node.find_release(node),
         };
         let wall = self.node.agreed_wall_ms();
@@ -194,7 +202,13 @@ mod tests {
 
     /// Node 1 leads, and all three have the new program installed.
     fn open_kitchen() -> (Scene, Record) {
-        let stand = |node| Standing { node, is_steady: true, has_installed: true, release: Some(OLD.to_owned()) };
+        let stand = |node| Standing {
+            node,
+            is_steady: true,
+            has_installed: true,
+            is_unproven: false,
+            release: Some(OLD.to_owned()),
+        };
         let members = [1, 2, 3].map(stand).into();
         let scene = Scene { leader: 1, members, voters: 3, has_spare: true, is_closed: false, is_idle: false };
         (scene, Record { restarts: Some(Restarts::AnyTime), turn: None })
@@ -214,6 +228,13 @@ mod tests {
         assert_eq!(list_admitted(&scene, &record, Some(NEW)), [2, 3], "the others have yet to get the package");
         scene.members[1..].iter_mut().for_each(|member| member.release = Some(NEW.to_owned()));
         assert_eq!(list_admitted(&scene, &record, Some(NEW)), [1, 2, 3]);
+    }
+
+    #[test]
+    fn script_cannot_reboot_into_refused_program() {
+        let (mut scene, record) = open_kitchen();
+        scene.members[1].is_unproven = true;
+        assert_eq!(list_admitted(&scene, &record, None), [1, 3]);
     }
 
     #[test]
