@@ -175,7 +175,8 @@ pub struct Kitchen {
 impl Eq for Kitchen {}
 
 impl Kitchen {
-    /// Applies a committed entry. This never fails: a refused command changes nothing, and the reply contains the reason.
+    /// Applies a committed entry. This never fails: the reply contains the reason for a refusal. A refused edit from the backend still stores
+    /// its allergy.
     pub fn apply(&mut self, index: u64, entry: &Entry, archive: &dyn Archive) -> Applied {
         let applied = self.change_state(index, entry, archive);
         Applied { rows: self.drain_rows(), ..applied }

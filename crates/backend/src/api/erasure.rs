@@ -46,8 +46,10 @@ pub async fn erase(
     let row = backend.store().write(move |c| Box::pin(erase_in(c, id, entry, now.wall))).await?;
     if !row.amendment.is_erased {
         let state = row.standing.state.as_str();
-        let detail =
-            format!("order {} is {state}, so its guest is still needed: wait for its hand-out, or cancel it", row.id);
+        let detail = format!(
+            "order {} is {state}, so its guest is still needed: wait until it is handed out or cancelled",
+            row.id
+        );
         return Err(Problem::new(Kind::OrderState, detail).with("order_status", state));
     }
     backend.kitchens.refresh().await?;

@@ -57,6 +57,8 @@ pub(crate) fn describe_cancellation(entry: &AuditEntry) -> String {
 }
 
 fn find_difference(row: &OrderRow, retry: &NewOrder, age_ms: u64) -> Option<&'static str> {
+    let erased = row.amendment.is_erased.then(|| brigade_types::personal::erase_guest(retry).ok()).flatten();
+    let retry = erased.as_ref().unwrap_or(retry);
     // The order may have been changed since it was placed, so also accept a retry that has the original items and details.
     let placed = row.amendment.placed.as_ref().filter(|placed| are_same_items(placed, &retry.items));
     let tickets = (row.body.ticket(), retry.ticket());

@@ -58,10 +58,14 @@ pub(crate) enum Hint {
         "a new one would have the same conflict. Correct the recipe first, or choose write_off and order another dish"
     )]
     RemakeWouldConflict,
-    #[error("its guest is still needed. Hand it out or cancel it, and answer its questions first")]
+    #[error(
+        "its guest is still needed. Erase them once the order is handed out or cancelled, and has no open question"
+    )]
     GuestStillNeeded,
     #[error("it has gone back to the main backend, so erase its guest there")]
     ErasedAtBackend,
+    #[error("its guest has been erased, so their allergy is unknown. Place a new order")]
+    GuestErased,
     #[error("work on it has not started")]
     NotStarted,
     #[error("work on it has not started: decide incident {incident}")]

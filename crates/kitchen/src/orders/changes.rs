@@ -323,6 +323,7 @@ fn undo_collection(kitchen: &mut Kitchen, order: &Order, archive: &dyn Archive) 
     if order.status == OrderStatus::Ready {
         return Ok(Reply::Unchanged);
     }
+    super::guests::check_guest_is_known(kitchen, order)?;
     let is_recent = order.collected.is_some_and(|(at, wall)| identity::measure_age(kitchen, at, wall) <= UNDO_MS);
     let Some(mut archived) = archived_order(archive, &order.id).filter(|_| is_recent) else {
         return Err(refuse(order, Hint::UndoExpired { minutes: UNDO_MS / 60_000 }));

@@ -57,6 +57,12 @@ impl Kitchen {
     }
 }
 
+/// Refuses to bring an order back to the counter or to the ovens without its guest's allergy.
+pub(super) fn check_guest_is_known(kitchen: &Kitchen, order: &Order) -> Result<(), Denial> {
+    let is_erased = order.is_erased || order.number <= kitchen.guest_retention().erased_upto;
+    if is_erased { Err(changes::refuse(order, Hint::GuestErased)) } else { Ok(()) }
+}
+
 pub(crate) fn change_guests(
     kitchen: &mut Kitchen,
     change: &GuestChange,

@@ -33,7 +33,12 @@ pub(super) fn check_retry(kitchen: &Kitchen, known: &Order, new: &NewOrder) -> R
     if known.ended_at.zip(known.ended_wall).is_some_and(|(at, wall)| measure_age(kitchen, at, wall) > RETRY_MS) {
         return Err(Refusal::OrderEnded { order, status }.into());
     }
-    match find_difference(known, new, measure_age(kitchen, known.placed_at, known.placed_wall)) {
+    let erased = known.is_erased.then(|| crate::personal::erase_guest(new).ok()).flatten();
+    match find_difference(
+        known,
+        erased.as_ref().unwrap_or(new),
+        measure_age(kitchen, known.placed_at, known.placed_wall),
+    ) {
         Some(field) => Err(Refusal::OrderDiffers { order, status, field: field.to_owned() }.into()),
         None => Ok(()),
     }

@@ -29,6 +29,7 @@ impl Recorded {
 
 /// Refuses an order whose pizzas the present recipes no longer describe.
 pub(super) fn check_reopening(kitchen: &Kitchen, ArchivedOrder { order, .. }: &ArchivedOrder) -> Result<(), Denial> {
+    super::guests::check_guest_is_known(kitchen, order)?;
     let is_known = |item: &crate::Item| {
         let recipe = kitchen.recipes.get(&item.recipe);
         recipe.is_some_and(|recipe| recipe.kind.is_pizza() && recipe.find_unknown_option(item).is_none())

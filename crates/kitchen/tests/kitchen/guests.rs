@@ -57,6 +57,8 @@ fn guest_is_erased_from_every_row_after_hand_out() {
     let after = line.archived(&"o1".parse().unwrap()).unwrap();
     assert_eq!((after.order.ended_wall, &after.order.prices), (before.order.ended_wall, &before.order.prices));
     assert_eq!((after.pizzas.len(), after.order.handover.destination), (1, before.order.handover.destination));
+    let undo = json!({ "change_order": { "order": "o1", "change": "undo_collection" } });
+    assert!(matches!(ask(&mut line, undo), Reply::Refused(_)), "the order would return without its allergy");
     line.assert_sound();
 }
 

@@ -123,7 +123,7 @@ impl OrderView {
             promised_at: rfc3339(order.promised_wall()),
             ready_at: order.ready_wall.map(rfc3339),
             scheduled: order.is_scheduled,
-            undo_until: order.collected.map(|(_, wall)| rfc3339(wall + UNDO_MS)),
+            undo_until: order.collected.filter(|_| !order.is_erased).map(|(_, wall)| rfc3339(wall + UNDO_MS)),
             display_number: order.ticket.display_number.clone(),
             guest_name: order.ticket.guest_name.clone(),
             reference: order.ticket.reference.clone(),
