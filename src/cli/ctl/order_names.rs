@@ -27,7 +27,7 @@ pub(super) async fn resolve_order(session: &Session, name: &str) -> Result<Strin
         _ if may_be_id && found.iter().all(|id| is_numeric(id)) => Ok(name.to_owned()),
         [id] => Ok(id.clone()),
         [] => Err(Failure::Node(format!(
-            "no order had the number {number} on this day ({day}). Add the day, as in {number}@yesterday"
+            "no order had the number {number} on this day ({day}). Name another day, as in {number}@yesterday or {number}@2027-03-14"
         ))),
         ids => {
             Err(Failure::Node(format!("several orders have the number {number}. Use one of these IDs: {}", text(ids))))

@@ -183,11 +183,10 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
         Orders::Erase { id, confirm } => {
             let id = resolve_order(session, &id).await?;
             confirm.ask(&format!("erase the guest of order {id} for good"))?;
-            print_order(
-                session,
-                out,
-                &session.client.send(Method::POST, &format!("{}/erasure", path(&id)), json!({})).await?,
-            )
+            let order = session.client.send(Method::POST, &format!("{}/erasure", path(&id)), json!({})).await?;
+            session.print(out, &order, |_: &Value| {
+                format!("The guest of order {id} is erased here. The other side follows.\n")
+            })
         }
         Orders::Show { id } => show(session, &resolve_order(session, &id).await?, out).await,
         Orders::Timeline { id } => timeline::run(session, &resolve_order(session, &id).await?, out).await,

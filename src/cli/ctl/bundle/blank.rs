@@ -67,6 +67,29 @@ fn redact_guest_fields(value: &mut serde_json::Value) {
     }
 }
 
+/// Removes the sentences about guests from events, log lines or audit records.
+pub fn redact_sentences(records: &str) -> String {
+    let mut records = serde_json::from_str(records).unwrap_or_default();
+    redact_guest_fields(&mut records);
+    redact_sentences_in(&mut records);
+    records.to_string()
+}
+
+fn redact_sentences_in(value: &mut serde_json::Value) {
+    use serde_json::Value::{Array, Object, String};
+    if value["action"] == "accept_allergen_conflicts" {
+        value["detail"] = REDACTED.into();
+    }
+    match value {
+        String(text) if text.contains(' ') && ["allerg", "guest"].iter().any(|word| text.contains(word)) => {
+            REDACTED.clone_into(text);
+        }
+        Array(values) => values.iter_mut().for_each(redact_sentences_in),
+        Object(fields) => fields.values_mut().for_each(redact_sentences_in),
+        _ => {}
+    }
+}
+
 /// Redacts `token`, and anything else that looks like an API token.
 pub fn text(text: &str, token: Option<&str>) -> String {
     let mut redacted = String::with_capacity(text.len());
@@ -99,6 +122,9 @@ mod tests {
         let allergy =
             r#"[{"phone":"lupin","allergy":{"avoid":["lupin"]}},{"kind":"allergy_conflict","question":"lupin"}]"#;
         assert!(!redact_guests(allergy).contains("lupin"));
+        let records =
+            r#"[{"text":"The guest has an allergy: lupin"},{"action":"accept_allergen_conflicts","detail":"lupin"}]"#;
+        assert!(!redact_sentences(records).contains("lupin"));
     }
 
     #[test]

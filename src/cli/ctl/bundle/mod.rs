@@ -137,6 +137,8 @@ async fn ask(client: &Client, url: &str) -> Replica {
             Ok(text) => {
                 let text = if name.starts_with("orders-") || name.starts_with("incidents") {
                     blank::redact_guests(&text)
+                } else if ["logs.json", "audit.json", "events.json"].contains(&name) {
+                    blank::redact_sentences(&text)
                 } else {
                     text
                 };
