@@ -47,7 +47,7 @@ impl Search {
 
     /// Either number may begin with a country's code instead of a zero.
     fn matches_phone(&self, phone: &str) -> bool {
-        let stored = list_digits(phone);
+        let stored = list_digits(&fold(phone));
         let national = stored.trim_start_matches('0');
         let wanted = if self.digits.len() < NATIONAL_MIN { &self.digits } else { self.digits.trim_start_matches('0') };
         (wanted.len() >= PART_MIN && stored.contains(wanted))

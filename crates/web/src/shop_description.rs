@@ -15,7 +15,6 @@ const OPERATIONS: [&str; 8] = [
     "collect_order",
     "issue_guest_link",
 ];
-const SCHEMAS: &str = "#/components/schemas/";
 
 /// Returns the description that the query `audience=shop` selects, or else `whole`.
 pub fn select_description(whole: Bytes, query: Option<&str>) -> Bytes {
@@ -36,9 +35,11 @@ pub fn select_description(whole: Bytes, query: Option<&str>) -> Bytes {
     }
     description["tags"] = json!([{ "name": "orders", "description": "Read the menu, and place and track orders." }]);
     let mut used = BTreeSet::new();
-    collect_schemas(&description["paths"], &description, &mut used);
-    if let Some(schemas) = description["components"]["schemas"].as_object_mut() {
-        schemas.retain(|name, _| used.contains(name));
+    collect_references(&description["paths"], &description, &mut used);
+    let components = description["components"].as_object_mut().into_iter().flatten();
+    for (kind, parts) in components.filter(|(kind, _)| *kind != "securitySchemes") {
+        let is_used = |name: &String, _: &mut Value| used.contains(&format!("/components/{kind}/{name}"));
+        parts.as_object_mut().into_iter().for_each(|parts| parts.retain(is_used));
     }
     // A generated client sends null for a nullable field that its caller has left out, and that would start a pre-order at once.
     let time = &mut description["components"]["schemas"]["EditBody"]["properties"]["ready_at"];
@@ -50,11 +51,12 @@ pub fn select_description(whole: Bytes, query: Option<&str>) -> Bytes {
     format!("{description:#}\n").into()
 }
 
-fn collect_schemas(part: &Value, description: &Value, used: &mut BTreeSet<String>) {
-    let name = part["$ref"].as_str().and_then(|reference| reference.strip_prefix(SCHEMAS));
-    if let Some(name) = name.filter(|name| used.insert((*name).to_owned())) {
-        collect_schemas(&description["components"]["schemas"][name], description, used);
+/// Collects the JSON pointers of the components that a part uses, also through other components.
+fn collect_references(part: &Value, description: &Value, used: &mut BTreeSet<String>) {
+    let pointer = part["$ref"].as_str().and_then(|reference| reference.strip_prefix('#'));
+    if let Some(component) = pointer.filter(|it| used.insert((*it).to_owned())).and_then(|it| description.pointer(it)) {
+        collect_references(component, description, used);
     }
     let members = part.as_object().into_iter().flat_map(|object| object.values());
-    members.chain(part.as_array().into_iter().flatten()).for_each(|inner| collect_schemas(inner, description, used));
+    members.chain(part.as_array().into_iter().flatten()).for_each(|inner| collect_references(inner, description, used));
 }
