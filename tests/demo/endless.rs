@@ -23,5 +23,5 @@ fn demo_explains_itself_announces_failover_and_keeps_cooking() {
             Some(ctl(&["orders", "timeline", &format!("demo-{number}")])).filter(is_cooked)
         });
     }
-    assert!(ctl(&["report", "--days", "2"]).contains("took charge"));
+    assert!(ctl(&["report", "--days", "2", "--json"]).contains("took charge"));
 }

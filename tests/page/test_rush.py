@@ -63,7 +63,7 @@ def test_each_box_gets_label_and_no_tap_goes_astray(start_kitchen, visit):
     with Printer(fails_after=8) as printer:
         configure(kitchen, label_printer=printer.address)
         place_orders(kitchen, 60)
-        page = visit(kitchen, "shift", **TABLET)
+        page = visit(kitchen, "tablet", **TABLET)
         hand = Hand(page)
         hand.tap_until("the printer's failure", lambda: "printer" in page.inner_text("#headline"))
         shoot(page, "rush-printer-away")
@@ -101,7 +101,7 @@ def test_last_of_400_open_orders_is_found(start_kitchen, visit):
     kitchen = start_kitchen(orders=0, speed=2)
     configure(kitchen, open_pizzas_max=1_000)
     place_orders(kitchen, 400)
-    page = visit(kitchen, "shift", **TABLET)
+    page = visit(kitchen, "tablet", **TABLET)
     page.click("button.find")
     for words in ["guest-399", "0171 5550398", str(kitchen.get("/v1/orders/guest-397")["daily_number"])]:
         page.fill("#finder input", words)

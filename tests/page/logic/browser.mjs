@@ -5,7 +5,7 @@ import { readFile } from "node:fs/promises";
 Object.defineProperty(globalThis, "navigator", { value: { languages: ["en-GB"] } });
 Object.assign(globalThis, {
   localStorage: { getItem: () => null },
-  document: { documentElement: {}, querySelectorAll: () => [] },
+  document: { body: { classList: { contains: () => false } }, documentElement: {}, querySelectorAll: () => [] },
   addEventListener() {},
   fetch: async url => new Response(await readFile(url)),
 });
