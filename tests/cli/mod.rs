@@ -16,7 +16,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 152] = [
+const COMMANDS: [&str; 160] = [
     "",
     "controller",
     "backend",
@@ -44,6 +44,8 @@ const COMMANDS: [&str; 152] = [
     "ctl resume",
     "ctl orders",
     "ctl orders list",
+    "ctl orders find",
+    "ctl orders erase",
     "ctl orders show",
     "ctl orders timeline",
     "ctl orders received",
@@ -127,6 +129,12 @@ const COMMANDS: [&str; 152] = [
     "ctl tokens add",
     "ctl tokens revoke",
     "ctl label",
+    "ctl upgrade",
+    "ctl upgrade status",
+    "ctl upgrade check",
+    "ctl upgrade restarts",
+    "ctl upgrade turn",
+    "ctl upgrade finish",
     "ctl webhooks",
     "ctl webhooks list",
     "ctl webhooks put",
