@@ -92,7 +92,7 @@ pub async fn add(kitchen: &Kitchen, name: &str, role: &str) -> String {
 
 fn is_page(path: &str) -> bool {
     path == "/"
-        || [".html", ".css", ".js", ".svg", ".webmanifest", "/en.json", "/de.json"]
+        || [".html", ".css", ".js", ".svg", ".webmanifest", "/en.json", "/de.json", "/added.json"]
             .iter()
             .any(|end| path.ends_with(end))
 }

@@ -49,7 +49,7 @@ def invite(machine, words):
 
 
 def send(url, ca, token=None, body=None, method=None, more_headers=()):
-    """Returns a response's status and JSON body. The status is None if there is no response. `ca` is a file or an SSL context."""
+    """Returns the status and the JSON body, or None as the status without a response. `ca` is a file or SSL context."""
     headers = {"content-type": "application/json"} | ({"authorization": f"Bearer {token}"} if token else {})
     headers.update(more_headers)
     request = urllib.request.Request(url, json.dumps(body).encode() if body is not None else None, headers)

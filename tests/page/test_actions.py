@@ -46,11 +46,11 @@ def test_hold_of_another_person_needs_second_confirmation(kitchen, visit):
     assert (record["outcome"], record["overrides"], record["reason"]) == ("done", ["admin: bob"], "Bob has gone home")
 
 
-def test_hand_out_card_shows_allergens_and_note_as_text(kitchen, visit):
+def test_hand_out_card_shows_toppings_and_note_as_text(kitchen, visit):
     options = [{"id": "anchovies", "part": "left"}]
     item = {"recipe": "funghi", "size": "large", "options": options, "note": "<img src=x>"}
     kitchen.put("/v1/orders/wishes", {"items": [item], "note": "ring twice", "priority": 100})
-    lines = ["1 × Funghi, Large", "Anchovies (left half)", "Note: <img src=x>", "Allergens: fish, gluten, milk"]
+    lines = ["1 × Funghi, Large", "Anchovies (left half)", "Note: <img src=x>"]
     ticket = visit(kitchen, "tablet").locator("#ready .ticket", has_text="ring twice")
     expect(ticket.locator(".ticket-dish > *")).to_have_text(lines)
 

@@ -225,13 +225,17 @@ def test_decision_covers_only_conflicts_that_were_shown(kitchen, visit):
     assert wait_for_status(kitchen, "late", "COLLECTED")["allergy"]["accepted"][0]["reason"] == "for a friend"
 
 
-def test_added_allergen_reaches_ticket_and_lists_recipients(kitchen, visit):
+def test_added_allergen_reaches_order_and_lists_recipients(kitchen, visit):
     cook(kitchen, "gone", ["roma"], avoid_allergens=["sesame"])
     kitchen.ask("/v1/orders/gone/collection", {})
     cook(kitchen, "waiting", ["roma"])
     change_recipe(kitchen, "roma", allergens=["gluten", "milk", "sesame"])
     page = visit(kitchen, "tablet", locale="de-DE")
-    expect(page.locator("#ready .ticket", has_text="waiting")).to_contain_text("Milch, Sesam")
+    page.click("button.find")
+    page.fill("#finder input", "waiting")
+    page.locator("#finder .found button", has_text="waiting").click()
+    expect(page.locator("#order[open]")).to_contain_text("Milch, Sesam")
+    page.keyboard.press("Escape")
     look(page, "added")
     page.click(".question .recipients")
     expect(page.locator("#recipients li")).to_have_text([re.compile("gone.*ALLERGIE: Sesam")])

@@ -109,6 +109,7 @@ async fn client_and_kitchen_tokens_can_access_only_their_own_routes() {
             ["/v1/orders", "/v1/imports", "/v1/exports", "/v1/quotes"].iter().any(|start| path.starts_with(start))
                 || path == "/v1/menu";
         let (status, _) = site.first.call(&site.first.client, method.clone(), &path, body).await;
-        assert_eq!(status != 403, is_for_clients && !path.ends_with("/decision"), "{method} {path}");
+        let is_for_operators = path.ends_with("/decision") || path.ends_with("/erasure");
+        assert_eq!(status != 403, is_for_clients && !is_for_operators, "{method} {path}");
     }
 }

@@ -69,14 +69,15 @@ fn retention_returns_to_order_that_it_had_to_skip() {
         cook_for_guest(&mut line, id);
     }
     collect(&mut line, "gone");
-    let expire = json!({ "expire": { "orders": ["waiting", "gone"], "upto": 2 } });
+    let [first, last] = ["waiting", "gone"].map(|id| line.archived(&id.parse().unwrap()).unwrap().order.number);
+    let expire = json!({ "expire": { "orders": ["waiting", "gone"], "upto": last } });
     change_guests(&mut line, expire.clone());
-    assert_eq!(line.kitchen().guest_retention().erased_upto, 0);
+    assert_eq!(line.kitchen().guest_retention().erased_upto, first - 1);
     assert!(list_rows_about_guest(&line).iter().any(|row| row.contains("waiting")));
 
     collect(&mut line, "waiting");
     change_guests(&mut line, expire);
-    assert_eq!((line.kitchen().guest_retention().erased_upto, list_rows_about_guest(&line)), (2, Vec::new()));
+    assert_eq!((line.kitchen().guest_retention().erased_upto, list_rows_about_guest(&line)), (last, Vec::new()));
 }
 
 #[test]

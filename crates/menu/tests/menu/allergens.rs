@@ -65,7 +65,8 @@ fn list_that_is_not_understood_is_error() {
         "tbc",
         "same",
         "„",
-        "lait",
+        "mleko",
+        "senza latte",
         "glutten",
         "gluten-free",
         "milk, no nuts",
@@ -107,7 +108,7 @@ fn assigned_column_is_read() {
         assign(file, json!({ "pietanza": "Name", "Lait": "Milk", "Hinweise": "Allergens", "Glutenfrei": "ignore" }));
     assert_eq!(list_allergens(&collect_menu(assigned.changed)), ["roma: milk mustard"]);
     assert_eq!(list_keys(&assign("Name\nRoma", json!({ "Lait": "Milk" })).errors), ["import.no_such_column"]);
-    assert_eq!(list_keys(&assign(file, json!({ "Lait": "Latte" })).errors), ["import.bad_meaning"]);
+    assert_eq!(list_keys(&assign(file, json!({ "Lait": "Mleko" })).errors), ["import.bad_meaning"]);
 }
 
 #[test]

@@ -26,9 +26,9 @@ fn chosen_row_and_columns_are_used() {
         ("Roma;8,50;milk", Some(0), json!({ "(A)": "Name", "(B)": "Price", "(C)": "Allergens" }), "milk"),
         (",Gluten,Milk\nRoma,,x", None, json!({ "(A)": "Name" }), "milk"),
         (
-            "Nome,Prezzo (€),Gluten,Latte\nRoma,8,,x",
+            "Nome,Prezzo (€),Gluten,Mleko\nRoma,8,,x",
             None,
-            json!({ "Nome": "Name", "Prezzo (€)": "Price", "Latte": "Milk" }),
+            json!({ "Nome": "Name", "Prezzo (€)": "Price", "Mleko": "Milk" }),
             "milk",
         ),
         ("Name,Price\nPlat,Lait\nRoma,x", Some(2), json!({ "Plat": "Name", "Lait": "Milk" }), "unconfirmed: milk"),

@@ -141,7 +141,7 @@ fn assigned_heading_that_may_reverse_its_marks_confirms_nothing() {
         let query = json!({ "columns": json!({ heading: "Milk" }).to_string() });
         save(&Menu::new(), answer(&Menu::new(), &file, query)).values().all(|dish| !dish.allergens_unconfirmed)
     };
-    assert_eq!(["Dairy free", "Laktosefrei", "Senza latte", "Lait"].map(is_confirmed), [false, false, false, true]);
+    assert_eq!(["Dairy free", "Laktosefrei", "Senza latte", "Mleko"].map(is_confirmed), [false, false, false, true]);
 }
 
 #[test]
