@@ -126,6 +126,15 @@ async fn label_shows_order_and_recipe_fields() {
     assert!(kitchen.get(&format!("/v1/pizzas/{pizza}/label?format=zpl")).await.text == expected.encode_zpl());
     ctl(&kitchen.url(1, ""), &["label", pizza, "--out", file.path().to_str().unwrap()]).await.unwrap();
     assert!(std::fs::read(file.path()).unwrap() == expected.encode_png());
+    let mut labels = std::collections::BTreeSet::new();
+    for language in ["en", "de", "es", "fr", "it"] {
+        let words = ["label", pizza, "--language", language, "--out", file.path().to_str().unwrap()];
+        ctl(&kitchen.url(1, ""), &words).await.unwrap();
+        assert!(labels.insert(std::fs::read(file.path()).unwrap()), "{language} has no texts of its own");
+        let site: brigade_controller::config::SiteConfig =
+            serde_json::from_value(json!({ "language": language })).unwrap();
+        assert_eq!(site.language_code.as_deref(), Some(language));
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

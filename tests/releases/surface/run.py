@@ -24,6 +24,9 @@ SHOWN_MAX = 40
 # The releases described these entries as any JSON value, although they took only recipes, their parts and settings.
 CORRECTED = re.compile(r"request .*\.((recipes|dishes|sizes|options|settings)\.\*: accepts any|settings\.\*)")
 
+# A label's language is now any code, so the program lists no values. Its tests of labels try the released ones.
+LANGUAGES = re.compile(r".*(site\.language =|/label query:language =|ctl label --language) (en|de)")
+
 
 def read_sources(commit=None):
     """Returns the Rust code of the program and its libraries, at a commit or in the working tree."""
@@ -45,6 +48,7 @@ def read_release(folder):
 
 def find_breaks(old, new):
     removed = {fact for fact in old - new if not fact.startswith("required ") and not CORRECTED.fullmatch(fact)}
+    removed = {fact for fact in removed if not LANGUAGES.fullmatch(fact)}
     demands = {fact for fact in new - old if fact.startswith("required ") and fact.split(" in ", 1)[1] in old}
     return removed | demands
 
