@@ -62,6 +62,8 @@ ROLLOUT_RULES = "it is in the past|it needs a group|must be after the start|no k
 REASONS = {
     "connect_backend": "the code is incomplete or mistyped",
     "put_hours": "overlaps|is not a period|use a date",
+    "set_restarts": "set its opening hours first",
+    "finish_kitchen_upgrades": "give exactly one of|has no kitchen",
     "show_menu": "give both lat and lon",
     "list_menu_conflicts": ALLERGEN_RULES,
     "show_report": "week can't be combined",

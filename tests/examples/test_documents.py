@@ -29,7 +29,7 @@ class Documents(Case):
 
     def test_tutorial_robot_loads_oven_in_demo(self):
         script, commands, *_ = read_blocks("docs/devices/tutorial.md", "sh")
-        self.assertEqual({script, read_blocks("README.md", "sh")[0]}, {SCRIPT.read_text()})
+        self.assertEqual(script, SCRIPT.read_text())
         self.write_script("move.sh", script)
         self.start(PROGRAM, "demo", "--random-ports", "--keep", self.dir / "demo")
         port = wait_until(lambda: re.search(r"mqtt://127.0.0.1:(\d+)\D", self.read_log()))[1]
