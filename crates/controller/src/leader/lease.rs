@@ -1,5 +1,5 @@
 //! Implements the quorum lease and start leases. A start lease is the response to a device's heartbeat, and lists the instructions that the
-//! device may start now. docs/develop/architecture.md explains why no former leader can start a motion.
+//! device may start now. docs/develop/decisions.md explains why no former leader can start a motion.
 //!
 //! A heartbeat is answered once a majority has confirmed a request that left after it arrived, or shortly before. It does not matter how
 //! long that takes. Before a start lease is sent, the current time is recorded for each instruction in it. If the device is later lost, the

@@ -78,7 +78,7 @@ fn rules(store: &Store) -> io::Result<Rules> {
 ///
 /// The identity file records a floor: the index up to which the log must be complete. The damaged part is dropped only if the remaining
 /// data includes every acknowledged vote and all entries up to the floor. Synced entries above the floor can be damaged only if the disk
-/// falsely reported them as synced (see docs/develop/architecture.md).
+/// falsely reported them as synced (see docs/develop/decisions.md).
 fn open_database(db: &Path, identity: &Identity, fatal: &Fatal) -> io::Result<Store> {
     let damage = match Store::open(db, false, fatal.clone()) {
         Err(error) if is_damage(&error) => error,
