@@ -25,7 +25,7 @@ const SOURCE: &str = "head office";
 
 /// Runs until this future is dropped.
 pub(crate) async fn follow(backend: Backend) {
-    let mut alerting = Alerting { began_wall: backend.core.now().wall, ..Alerting::default() };
+    let mut alerting = Alerting::default();
     let sending = dispatch(alerting.outbox.clone(), backend.webhook_sender.clone());
     let checking = async {
         loop {
@@ -48,7 +48,6 @@ struct Alerting {
     logs: BTreeMap<String, AlertLog>,
     /// True once `receivers` and `logs` have been read.
     is_loaded: bool,
-    began_wall: u64,
 }
 
 impl Alerting {
@@ -103,9 +102,7 @@ impl Alerting {
     /// A kitchen that was missing before this instance started stays missing until it has made contact.
     fn report_silence(&self, backend: &Backend, webhook: &str, log: &AlertLog, silent: &BTreeSet<Id>) {
         let told = self.outbox.find_told(webhook, ALERTS, log).unwrap_or_default();
-        let is_unheard = |kitchen: &Id| {
-            backend.kitchens.directory().row(kitchen).is_some_and(|row| row.contact_wall < self.began_wall)
-        };
+        let is_unheard = |kitchen: &Id| backend.kitchens.directory().is_unheard(kitchen);
         let unheard = told.split_whitespace().filter_map(|name| name.parse().ok()).filter(is_unheard);
         let missing = silent.iter().cloned().chain(unheard).collect();
         self.outbox.inform(webhook, describe_change(&told.split_whitespace().collect(), &missing), log);

@@ -200,6 +200,11 @@ impl Directory {
         }
     }
 
+    /// Returns true if the kitchen is in service, but has contacted no instance since this one first read its row.
+    pub(crate) fn is_unheard(&self, kitchen: &Id) -> bool {
+        self.kitchens.get(kitchen).is_some_and(|entry| entry.heard_ms.is_none() && !self.watch.has_heard(kitchen))
+    }
+
     /// Records an exchange counter that has been committed.
     pub(crate) fn note_beat(&mut self, kitchen: &Id, beat: u64, lease_ms: u64, now: Now) {
         self.watch.record_beat(kitchen, beat, lease_ms, now.ms);
