@@ -28,7 +28,7 @@ INSTALL_TEST := $(ISOLATED) python3 -B tests/install/run.py $(TARGET)/debug/brig
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test test-all test-heavy verify fix build docs release deps \
-	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-recovery long-failures long-failovers long-cuts long-breakage long-slowness long-busy long-week long-restores long-chaos long-fleet long-replica long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-rollout long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
+	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-logs long-recovery long-failures long-failovers long-cuts long-breakage long-slowness long-busy long-week long-restores long-chaos long-fleet long-replica long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-rollout long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
 	bench bench-instructions bench-schedule bench-system bench-faults bench-witness bench-archive bench-outages bench-report bench-page \
 	release-build image deb deb-arm64 compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros example-micropython example-mujoco demo-mujoco film-mujoco mujoco-deps film
@@ -102,6 +102,9 @@ long-simulate: deps ## Simulate kitchens in virtual time: SEEDS=10000 FROM=0, or
 
 long-layouts: deps ## Simulate each ready-made line with faults: SEEDS=1000 FROM=0, or SEED=17 for a single run
 	SEEDS=$(SEEDS) $(TEST) --quiet --test simulation -- --nocapture --test-threads 1 layouts::
+
+long-logs: deps ## Replay logs that the last release has simulated, and compare each entry's effects: SEEDS=60 LAST_RELEASE=commit
+	SEEDS=$(if $(filter file,$(origin SEEDS)),60,$(SEEDS)) scripts/compare-logs $(LAST_RELEASE)
 
 long-recovery: deps ## Check that kitchens cook again after faults, without a person: SEEDS=500 FROM=0, or SEED=17 ONLY=random_faults
 	SEEDS=$(SEEDS) $(TEST) --quiet --test simulation -- --nocapture --test-threads 1 $(or $(ONLY),recovery::)

@@ -18,7 +18,7 @@ const SEEDS: u64 = 8;
 /// the other two ovens.
 const BELTS: [(usize, u64); 2] = [(2, 150_000), (3, 180_000)];
 
-fn with_conveyors(seed: u64, is_shown: bool, calm: Option<Rules>) -> Simulation {
+pub fn with_conveyors(seed: u64, is_shown: bool, calm: Option<Rules>) -> Simulation {
     let mut sim = Simulation::new(seed, is_shown, calm);
     for (oven, travel_ms) in BELTS {
         let spacing_ms = [32_000, 48_000, 64_000][sim.chance.below(3)] / sim.speed;

@@ -13,6 +13,7 @@ mod chance;
 mod changes;
 mod checks;
 mod clock;
+mod comparison;
 mod conveyors;
 mod deadlines;
 mod device;
