@@ -62,7 +62,7 @@ fn orders_of_all_sizes_are_delivered_once() {
 
 #[test]
 fn orders_are_delivered_through_conveyor_oven() {
-    let line = concat!(env!("CARGO_MANIFEST_DIR"), "/crates/device-sim/lines/conveyor.toml");
+    let line = concat!(env!("CARGO_MANIFEST_DIR"), "/crates/line-file/lines/conveyor.toml");
     let (report, output) = run_demo(&["--orders", "2", "--speed", SPEED, "--line", line]);
     assert_all_delivered_once(&report, 2, 3);
     assert!(output.status.success());

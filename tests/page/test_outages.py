@@ -118,7 +118,7 @@ def test_pizza_that_is_taken_out_has_its_ticket_and_label(kitchen, visit):
 
 
 def test_checklist_has_one_step_for_whole_belt(start_kitchen, visit, pytestconfig):
-    line = pytestconfig.rootpath / "../../crates/device-sim/lines/conveyor.toml"
+    line = pytestconfig.rootpath / "../../crates/line-file/lines/conveyor.toml"
     kitchen = start_kitchen(orders=5, options=["--line", line])
     page = visit(kitchen, width=1280, height=800)
     expect(page.locator("#picture .pizza.riding").nth(1)).to_be_attached()

@@ -22,7 +22,7 @@ use super::worker::Worker;
 use super::world::World;
 use super::{Cell, Error, Machine, readiness, trial};
 use brigade_device::runtime::{Options, Runtime};
-use brigade_device_sim::line::DeviceLine;
+use brigade_line_file::DeviceLine;
 use brigade_net::tls::Dialer;
 use brigade_protocol::DeviceKind;
 

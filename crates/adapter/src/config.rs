@@ -10,7 +10,7 @@ use toml::{Spanned, Table};
 
 use super::Error;
 use super::declarations::{self, Declarations};
-use brigade_device_sim::line::{self, DeviceLine, Line};
+use brigade_line_file::{DeviceLine, Line};
 use brigade_protocol::{Action, DeviceId, DeviceKind, Millis};
 
 /// The devices of one adapter process.
@@ -50,7 +50,8 @@ impl Cell {
 
     /// Like `read_file`, but takes the top-level keys that the file lacks from `defaults`. Also returns each device's declarations.
     pub(super) fn read_with_defaults(path: &Path, defaults: Table) -> Result<(Self, Vec<Declarations>), Error> {
-        let unreadable = |error: std::io::Error| line::Error::Read { path: path.to_owned(), why: error.to_string() };
+        let unreadable =
+            |error: std::io::Error| brigade_line_file::Error::Read { path: path.to_owned(), why: error.to_string() };
         let (mut cell, declarations) =
             Self::parse_with_defaults(&brigade_net::input::read_text(path).map_err(unreadable)?, defaults)?;
         if let Some(dir) = path.parent().filter(|dir| !dir.as_os_str().is_empty()) {
@@ -65,7 +66,7 @@ impl Cell {
     }
 
     fn parse_with_defaults(text: &str, defaults: Table) -> Result<(Self, Vec<Declarations>), Error> {
-        let (defaults, describe) = (defaults.to_string(), |error| line::Error::of_toml(text, error));
+        let (defaults, describe) = (defaults.to_string(), |error| brigade_line_file::Error::of_toml(text, error));
         let mut table = DeTable::parse(text).map_err(describe)?;
         for (key, value) in DeTable::parse(&defaults).expect("it was written as TOML").into_inner() {
             table.get_mut().entry(key).or_insert(value);
@@ -158,8 +159,8 @@ fn extract_machine(device: &mut Spanned<DeValue<'_>>) -> Result<Machine, toml::d
     Machine::deserialize(toml::Deserializer::from(Spanned::new(device.span(), own)))
 }
 
-fn list_machine_keys(mut error: line::Error) -> line::Error {
-    if let line::Error::UnknownKey { why, .. } = &mut error {
+fn list_machine_keys(mut error: brigade_line_file::Error) -> brigade_line_file::Error {
+    if let brigade_line_file::Error::UnknownKey { why, .. } = &mut error {
         *why =
             format!("{why}. Other valid device keys: {}, {}", MACHINE_KEYS.join(", "), declarations::KEYS.join(", "));
     }

@@ -2,7 +2,7 @@
 
 use super::message::CONTROL_MS;
 use super::{Error, Machine};
-use brigade_device_sim::line::{DeviceLine, Line};
+use brigade_line_file::{DeviceLine, Line};
 use brigade_protocol::{Action, CancelClass, DeviceKind, Facts, Millis};
 
 /// Default for an action's typical duration. It is deliberately short, so that the kitchen uses the recipe's durations for planning until

@@ -10,7 +10,7 @@ use super::lanes::{Content, Source};
 use super::message::Failure;
 use super::panel::Panel;
 use super::world::World;
-use brigade_device_sim::sim::ForeignAction;
+use brigade_line_file::ForeignAction;
 use brigade_protocol::{Action, Lane, TaskStart};
 
 /// The effect of one task on the location of its pizza.

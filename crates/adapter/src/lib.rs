@@ -56,7 +56,7 @@ pub use driver::send_last_stop;
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error(transparent)]
-    File(#[from] brigade_device_sim::line::Error),
+    File(#[from] brigade_line_file::Error),
     #[error("{0}")]
     Config(String),
     #[error("can't use {}: {source}. Choose another directory with --state-dir", path.display())]

@@ -14,7 +14,7 @@ use super::panel::Panel;
 use super::world::World;
 use super::{Error, Machine};
 use brigade_device::{End, Status};
-use brigade_device_sim::line::{DeviceLine, Line};
+use brigade_line_file::{DeviceLine, Line};
 use brigade_protocol::{Attempt, DeviceId, Facts, Lane, TaskStart};
 
 /// A running adapter's knowledge of its machine.

@@ -13,7 +13,7 @@ pub use crate::removal::RemovalWatch;
 use brigade_api::kitchen::enrolment::{DevicesGrant, DevicesRequest};
 use brigade_device::Device;
 use brigade_device::runtime::{Options, Runtime};
-use brigade_device_sim::line::Line;
+use brigade_line_file::Line;
 use brigade_net::tls::Dialer;
 use brigade_net::{files, secret};
 use brigade_protocol::{DeviceId, HEARTBEAT_MS};

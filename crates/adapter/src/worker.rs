@@ -16,7 +16,7 @@ use super::reading::warn_once;
 use super::world::World;
 use super::{Error, belt, retreat};
 use brigade_device::{DeviceEvent, End};
-use brigade_device_sim::sim::ForeignAction;
+use brigade_line_file::ForeignAction;
 use brigade_protocol::{Action, DeviceKind, Lane, Millis, TaskStart, Verdict};
 
 pub(super) const RETRY_INTERVAL: Duration = Duration::from_secs(1);

@@ -15,7 +15,7 @@ use super::Cell;
 use super::discovery::subscribe;
 use super::lanes::{Content, Source};
 use super::panel::Panel;
-use brigade_device_sim::sim::{ForeignAction, ForeignFact};
+use brigade_line_file::{ForeignAction, ForeignFact};
 use brigade_mqtt::{Event, Publication, Qos};
 use brigade_net::tls::Dialer;
 use brigade_protocol::{DeviceKind, Id, Lane, TaskStart};

@@ -1,6 +1,7 @@
-//! Devices without hardware: `sim` simulates devices in a shared physical world, `line` runs a whole kitchen of simulated devices, and `human`
-//! lets a person with a tablet do the work of a device.
+//! Devices without hardware: `sim` simulates devices in a shared physical world, and `line` runs a whole kitchen of simulated devices.
 
-pub mod human;
 pub mod line;
 pub mod sim;
+
+/// The released path of the tablet, with which a person does the work of a device.
+pub use brigade_tablet as human;

@@ -20,7 +20,7 @@ use self::step::{Place, Step};
 use crate::Cell;
 use crate::cell::Setup;
 use crate::facts::build_facts;
-use brigade_device_sim::line::DeviceLine;
+use brigade_line_file::DeviceLine;
 use brigade_protocol::{DeviceId, DeviceKind, Id, Lane, Millis};
 
 pub(crate) use self::exclusion::record_machine;

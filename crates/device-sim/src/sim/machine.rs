@@ -7,7 +7,8 @@ use std::sync::Arc;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
-use super::faults::{FaultHandle, Faults};
+use super::Faults;
+use super::faults::{FaultHandle, stops_belt};
 use super::mishaps::{Grip, Sensors};
 use super::world::{ImpossibleMove, Place, World};
 use brigade_device::session::{Notice, Session};
@@ -183,7 +184,7 @@ impl Machine {
 
     /// Returns the result of a bake on a conveyor, once the pizza has reached the exit or the belt has stopped.
     fn follow_belt(&mut self, bake: &mut Motion, faults: &Faults) -> Option<End> {
-        if faults.stops_belt() || self.options.knobs.take_jam(Action::Bake).is_some() {
+        if stops_belt(faults) || self.options.knobs.take_jam(Action::Bake).is_some() {
             return Some(failed("JAMMED"));
         }
         // A robot may have taken the pizza from the exit since the last poll.
@@ -320,7 +321,7 @@ impl Device for Machine {
         let sensed = self.sensors.read(now, self.options.knobs.read_sensor_lag_ms(), &occupied);
         let holds = sensed.into_iter().map(|lane| Hold { lane, pizza: self.known.get(&lane).cloned() }).collect();
         let faults = self.options.knobs.get();
-        let condition = (self.options.facts.conveyor.is_some() && faults.stops_belt()).then_some(Condition::Stopped);
+        let condition = (self.options.facts.conveyor.is_some() && stops_belt(&faults)).then_some(Condition::Stopped);
         let telem = faults.cold.then(|| [("ActualTemperature".to_owned(), ROOM_C.into())].into_iter().collect());
         let read_position =
             || [(ARM_CLEAR.to_owned(), self.world.locate_arm(&self.name).is_none().into())].into_iter().collect();
@@ -395,7 +396,7 @@ impl Device for Machine {
         let faults = self.options.knobs.get();
         self.advance(now, &faults);
         self.world.pass_time(now);
-        self.world.drive_belt(&self.name, !faults.stops_belt());
+        self.world.drive_belt(&self.name, !stops_belt(&faults));
         let mut going_on = Vec::new();
         for mut motion in std::mem::take(&mut self.motions) {
             match self.act(&mut motion, &faults) {

@@ -5,7 +5,6 @@
 
 mod arms;
 mod belt;
-mod facts;
 mod faults;
 mod foreign;
 mod machine;
@@ -13,9 +12,9 @@ mod mishaps;
 mod record;
 mod world;
 
-pub use facts::{declare_home, facts_of};
-pub use faults::{FaultHandle, Faults};
-pub use foreign::{ForeignAction, ForeignFact, follow};
+pub use brigade_line_file::{Faults, ForeignAction, ForeignFact, declare_home, facts_of};
+pub use faults::FaultHandle;
+pub use foreign::follow;
 pub use machine::{Machine, MachineOptions};
 pub use mishaps::Grip;
 pub use record::Record;

@@ -69,7 +69,7 @@ pub fn list_lines() -> Vec<(&'static str, Arc<Line>)> {
     let default = Line::built_in("demo".parse().unwrap(), vec!["mqtt://127.0.0.1:1883".to_owned()]);
     let mut single = default.clone();
     single.devices.retain(|device| !["robot2", "robot4"].contains(&device.id.as_str()));
-    let conveyor = Line::parse(include_str!("../../../../../crates/device-sim/lines/conveyor.toml")).unwrap();
+    let conveyor = Line::parse(include_str!("../../../../../crates/line-file/lines/conveyor.toml")).unwrap();
     let ready_made = ["one-arm", "topping-line", "two-cells"].map(|name| (name, Line::load(name.as_ref()).unwrap()));
     let lines = [("default", default), ("single", single), ("conveyor", conveyor)].into_iter().chain(ready_made);
     lines.map(|(name, line)| (name, Arc::new(line))).collect()

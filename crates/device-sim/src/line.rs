@@ -2,9 +2,6 @@
 //!
 //! `LineHandle` can cut and restore power to individual devices without resetting the world.
 
-mod config;
-mod layout;
-
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -12,13 +9,13 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-pub use self::config::{DeviceLine, Error, Line};
-pub use self::layout::READY_MADE;
-use super::sim::{self, FaultHandle, Faults, Machine, MachineOptions, Place, Record, World, facts_of};
+pub use brigade_line_file::{DeviceLine, Error, Line, READY_MADE};
+
+use super::sim::{self, FaultHandle, Faults, Machine, MachineOptions, Place, Record, World};
 use brigade_device::runtime::{Options, Runtime};
 use brigade_history::DeviceFact;
 use brigade_net::tls::Dialer;
-use brigade_protocol::{Conveyor, DeviceId, Facts, Id, Lane, Millis};
+use brigade_protocol::{DeviceId, Id, Lane, Millis};
 
 /// A running line. Dropping it powers off all devices.
 pub struct LineHandle {
@@ -171,27 +168,6 @@ impl LineHandle {
 
     fn running(&self) -> MutexGuard<'_, BTreeMap<DeviceId, JoinHandle<()>>> {
         self.running.lock()
-    }
-}
-
-impl Line {
-    /// Returns the facts that a device of this line announces.
-    pub fn describe_device(&self, device: &DeviceLine) -> Facts {
-        let mut facts = facts_of(device.kind, device.lanes.clone(), self.speed_pct, self.hb_ms);
-        facts.actions.retain(|action| action.name.known().is_some_and(|action| device.can(action)));
-        let orphan_ms = self.orphan_ms.unwrap_or(facts.orphan_ms);
-        let scale = |ms: Millis| (ms * 100 / u64::from(self.speed_pct.max(1))).max(1);
-        let conveyor = device.conveyor.map(|belt| Conveyor {
-            travel_ms: scale(belt.travel_ms),
-            spacing_ms: scale(belt.spacing_ms),
-            exit_ms: scale(belt.exit_ms),
-        });
-        let mut layout = device.describe_layout();
-        for ms in [&mut layout.changeover_ms, &mut layout.interval_ms].into_iter().filter(|ms| **ms > 0) {
-            *ms = scale(*ms);
-        }
-        layout.overlap_ms = layout.overlap_ms * 100 / u64::from(self.speed_pct.max(1));
-        Facts { zone: device.zone.clone(), conveyor, layout, stages: device.stages.clone(), orphan_ms, ..facts }
     }
 }
 

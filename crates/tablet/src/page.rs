@@ -16,13 +16,13 @@ use axum::routing::{get, post};
 use axum::{Json, Router};
 use serde::Deserialize;
 
-use super::desk::{PersonAnswer, Refused, Shared};
-use super::view::{Identity, View};
-use brigade_net::clock;
-use brigade_net::secret;
+use brigade_net::{clock, secret};
 use brigade_protocol::{Attempt, Id, Verdict};
 use brigade_web::page::{DESIGN, File, route_files};
 use brigade_web::{bearer, parse_json, problems};
+
+use super::desk::{PersonAnswer, Refused, Shared};
+use super::view::{Identity, View};
 
 /// Long-poll timeout. Must be shorter than `AWAY_MS`.
 const WAIT_MAX: Duration = Duration::from_secs(3);
@@ -45,9 +45,9 @@ problems! {
 }
 
 const FILES: &[File] = &[
-    File { path: "/", text: include_str!("../../../../assets/human/human.html") },
-    File { path: "/human.css", text: include_str!("../../../../assets/human/human.css") },
-    File { path: "/human.js", text: include_str!("../../../../assets/human/human.js") },
+    File { path: "/", text: include_str!("../../../assets/human/human.html") },
+    File { path: "/human.css", text: include_str!("../../../assets/human/human.css") },
+    File { path: "/human.js", text: include_str!("../../../assets/human/human.js") },
 ];
 
 /// Access rules for the page.

@@ -1,6 +1,8 @@
 //! Capabilities of each kind of simulated device, with typical durations.
 
-use brigade_protocol::{Action, ActionFacts, CancelClass, DeviceKind, Facts, Lane, Millis};
+use brigade_protocol::{Action, ActionFacts, CancelClass, Conveyor, DeviceKind, Facts, Lane, Millis};
+
+use crate::{DeviceLine, Line};
 
 /// Returns the facts for a kind of device. `speed_pct` is the simulation speed: 100 is real time, and 200 halves the typical durations.
 pub fn facts_of(kind: DeviceKind, lanes: Vec<Lane>, speed_pct: u32, hb_ms: Millis) -> Facts {
@@ -39,6 +41,27 @@ pub fn facts_of(kind: DeviceKind, lanes: Vec<Lane>, speed_pct: u32, hb_ms: Milli
         DeviceKind::Camera => vec![action(Action::Inspect, Always, 1_000)],
     };
     Facts { model: Some("simulated".to_owned()), lanes, actions, hb_ms, ..Facts::new(kind, env!("CARGO_PKG_VERSION")) }
+}
+
+impl Line {
+    /// Returns the facts that a device of this line announces.
+    pub fn describe_device(&self, device: &DeviceLine) -> Facts {
+        let mut facts = facts_of(device.kind, device.lanes.clone(), self.speed_pct, self.hb_ms);
+        facts.actions.retain(|action| action.name.known().is_some_and(|action| device.can(action)));
+        let orphan_ms = self.orphan_ms.unwrap_or(facts.orphan_ms);
+        let scale = |ms: Millis| (ms * 100 / u64::from(self.speed_pct.max(1))).max(1);
+        let conveyor = device.conveyor.map(|belt| Conveyor {
+            travel_ms: scale(belt.travel_ms),
+            spacing_ms: scale(belt.spacing_ms),
+            exit_ms: scale(belt.exit_ms),
+        });
+        let mut layout = device.describe_layout();
+        for ms in [&mut layout.changeover_ms, &mut layout.interval_ms].into_iter().filter(|ms| **ms > 0) {
+            *ms = scale(*ms);
+        }
+        layout.overlap_ms = layout.overlap_ms * 100 / u64::from(self.speed_pct.max(1));
+        Facts { zone: device.zone.clone(), conveyor, layout, stages: device.stages.clone(), orphan_ms, ..facts }
+    }
 }
 
 /// Gives a simulated robot the action `home`, which takes as long as its quickest transfer. Other devices stay as they are.

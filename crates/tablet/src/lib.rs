@@ -3,6 +3,8 @@
 //!
 //! The session follows the same protocol rules as a robot's, with two differences. A task starts only when the person starts it
 //! (`Status::begins`), and the person is considered present only while the page is polling (`desk`). See docs/operate/tablet.md for setup.
+//!
+//! This crate is internal: its items may change in any release. `brigade-device-sim` re-exports the released ones.
 
 mod desk;
 mod page;

@@ -7,9 +7,10 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
-use crate::sim::{ForeignAction, ForeignFact};
 use brigade_device::runtime::Options;
-use brigade_mqtt::{self as mqtt, Client, Publication, Qos};
+use brigade_line_file::{ForeignAction, ForeignFact};
+use brigade_mqtt as mqtt;
+use brigade_mqtt::{Client, Publication, Qos};
 use brigade_net::tls::Dialer;
 use brigade_protocol::{Action, Id, TaskStart};
 

@@ -2,15 +2,16 @@
 
 use std::path::Path;
 
-use super::{DeviceLine, Error, Line};
-use crate::sim::facts_of;
 use brigade_protocol::{Action, HEARTBEAT_MS, Layout};
+
+use super::{DeviceLine, Error, Line};
+use crate::facts_of;
 
 /// The line files that are compiled into the program, with their names.
 pub const READY_MADE: [(&str, &str); 3] = [
-    ("one-arm", include_str!("../../lines/one-arm.toml")),
-    ("topping-line", include_str!("../../lines/topping-line.toml")),
-    ("two-cells", include_str!("../../lines/two-cells.toml")),
+    ("one-arm", include_str!("../lines/one-arm.toml")),
+    ("topping-line", include_str!("../lines/topping-line.toml")),
+    ("two-cells", include_str!("../lines/two-cells.toml")),
 ];
 
 impl Line {

@@ -7,9 +7,10 @@ use serde::Deserialize;
 use toml::Spanned;
 use toml::de::DeTable;
 
-use crate::sim::Faults;
 use brigade_protocol::signature::PublicKey;
 use brigade_protocol::{Action, Conveyor, DeviceId, DeviceKind, HEARTBEAT_MS, Id, Lane, Millis, ProgramId};
+
+use crate::Faults;
 
 /// A line of simulated devices.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
