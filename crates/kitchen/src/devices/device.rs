@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::belt::Ride;
-pub use super::discards::DiscardTries;
+pub use super::contents::discards::DiscardTries;
+use super::ovens::belt::Ride;
 use crate::command::Life;
 use crate::ids::{DeviceId, Epoch, InstructionId, Lane, Millis, PizzaId};
 use crate::message::FactsFlaw;
@@ -298,7 +298,7 @@ pub struct Device {
     pub awaits_resume: bool,
     /// Selected program of an oven that has several, if it is known. Since rules version 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub program: Option<super::programs::Program>,
+    pub program: Option<super::ovens::programs::Program>,
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub position: Position,
 }

@@ -1,6 +1,6 @@
 //! Applies operators' directives to devices.
 
-use super::{control, discipline, liveness};
+use super::health::{control, discipline, liveness};
 use crate::command::{Directive, Life, Reply};
 use crate::device::{Device, Recovery, Standing};
 use crate::ids::DeviceId;

@@ -1,7 +1,10 @@
 //! Records the facts and reports that devices send. Each report contains the complete state of its device, so only the latest one
 //! matters. Reports with lower revision numbers are ignored.
 
-use super::{belt, control, directives, discipline, liveness, recall, twins};
+use super::contents::recall;
+use super::directives;
+use super::health::{control, discipline, liveness, twins};
+use super::ovens::belt;
 use crate::command::{Life, Reply};
 use crate::device::{Device, Facts, Position, Standing};
 use crate::event::Event;

@@ -3,63 +3,47 @@
 //! Start by reading `advance` in the `pizza` module. That function defines all states of a pizza and the transitions between them.
 
 pub mod allergies;
-pub mod changes;
+mod archive;
+mod cooking;
 mod counter;
-mod days;
-pub mod editing;
 pub mod food_safety;
-pub mod guests;
-mod holding;
-mod identity;
-mod late_hand_outs;
-mod later;
-mod lifecycle;
-pub mod numbering;
-mod opening;
+mod intake;
 pub mod order;
-pub mod outage;
-mod overdue;
 pub mod pizza;
-pub mod placing;
-pub mod printing;
-mod progress;
-mod queue;
-mod remake;
-pub mod reopening;
-mod restart;
-mod retention;
-mod sales;
-mod shops;
-pub mod sides;
-pub(crate) mod standstill;
-pub mod status_index;
-pub mod stranded;
+
+pub use archive::{guests, status_index};
+pub(crate) use cooking::standstill;
+pub use cooking::{outage, stranded};
+pub use counter::{printing, reopening, sides};
+pub use intake::{changes, editing, numbering, placing};
 
 // Entry points for other folders.
-pub(crate) use changes::change_order;
+pub(crate) use archive::retention::apply_retention_limits;
+pub(crate) use cooking::lifecycle::{apply_pizza_input, discard, index_pizza, retry_item, update_contents};
+pub(crate) use cooking::outage::{begin_counting_outage, count_outage};
+pub(crate) use cooking::overdue::{
+    ask_about_overdue_orders, ask_if_overdue_is_due, cook_overdue_order, note_late_arrival,
+};
+pub(crate) use cooking::remake::{remake_pizza, write_off_pizza};
+pub(crate) use cooking::restart::restart_orders;
+pub(crate) use cooking::stranded::{give_up_stranded_orders, report_stranded_orders, stranded_orders_are_reported};
 pub(crate) use counter::Counter;
-pub(crate) use days::review_day_start;
-pub(crate) use holding::{Holding, ask_about_held_pizzas, check_holding_decision, follow_holding_decision};
-pub(crate) use identity::{cancel_or_remember, measure_age};
-pub(crate) use late_hand_outs::measure_holding_age;
-pub(crate) use later::{
+pub(crate) use counter::holding::{Holding, ask_about_held_pizzas, check_holding_decision, follow_holding_decision};
+pub(crate) use counter::late_hand_outs::measure_holding_age;
+pub(crate) use counter::sides::{finish_orders_without_pizzas, update_sides};
+pub(crate) use intake::changes::change_order;
+pub(crate) use intake::days::review_day_start;
+pub(crate) use intake::identity::{cancel_or_remember, measure_age};
+pub(crate) use intake::later::{
     check_room, compute_installed_rate, reschedule_order, review_scheduled_orders, time_assignment,
 };
-pub(crate) use lifecycle::{apply_pizza_input, discard, index_pizza, retry_item, update_contents};
-pub(crate) use numbering::{Numbering, set_business_day, turn_day};
-pub(crate) use opening::{StoredHours, check_hours, list_orders_outside_hours, localize_hours, put_hours};
-pub(crate) use outage::{begin_counting_outage, count_outage};
-pub(crate) use overdue::{ask_about_overdue_orders, ask_if_overdue_is_due, cook_overdue_order, note_late_arrival};
-pub(crate) use placing::{
+pub(crate) use intake::numbering::{Numbering, set_business_day, turn_day};
+pub(crate) use intake::opening::{StoredHours, check_hours, list_orders_outside_hours, localize_hours, put_hours};
+pub(crate) use intake::placing::{
     abandon_order, add_order, admit, cancel_order, collect_order, drain, fail_order, find_archived_by_number,
     place_order, return_due_at, return_orders,
 };
-pub(crate) use remake::{remake_pizza, write_off_pizza};
-pub(crate) use restart::restart_orders;
-pub(crate) use retention::apply_retention_limits;
-pub(crate) use shops::{check_shop, find_order_owner};
-pub(crate) use sides::{finish_orders_without_pizzas, update_sides};
-pub(crate) use stranded::{give_up_stranded_orders, report_stranded_orders, stranded_orders_are_reported};
+pub(crate) use intake::shops::{check_shop, find_order_owner};
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -71,25 +55,25 @@ use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
 use crate::{Millis, OrderId, PizzaId, RecipeId};
 
-pub(crate) use identity::EarlyCancellations;
-pub use later::is_late;
+pub use archive::retention::{read_scheduled_row, scheduled_key};
+pub(crate) use cooking::queue::Queue;
+pub(crate) use intake::identity::EarlyCancellations;
+pub use intake::later::is_late;
 use order::{Order, Waiting};
 use pizza::{Pizza, PizzaState};
-pub(crate) use queue::Queue;
-pub use retention::{read_scheduled_row, scheduled_key};
 
 /// The open orders, and the counters of closed ones. `Meta` describes the counters.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Orders {
     rows: Table<OrderId, Order>,
     /// Derived from the rows.
-    side_index: sides::SideIndex,
+    side_index: counter::sides::SideIndex,
     /// The orders that have an assignment. Derived from the rows.
     assigned: BTreeSet<OrderId>,
     is_draining: bool,
     review_at: Option<Millis>,
     overdue_at: Option<Millis>,
-    outage_count: Option<outage::OutageCount>,
+    outage_count: Option<cooking::outage::OutageCount>,
     ended: [u64; 4],
     promises: [u64; 2],
     food: food_safety::Chain,

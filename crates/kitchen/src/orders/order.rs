@@ -168,7 +168,7 @@ pub struct Order {
     pub is_scheduled: bool,
     /// Changes to the items. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
-    pub changes: super::changes::Changes,
+    pub changes: super::intake::changes::Changes,
     /// Kitchen time and wall-clock time at which the order was collected. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub collected: Option<(Millis, u64)>,
@@ -183,10 +183,10 @@ pub struct Order {
     pub daily_number: u32,
     /// The items that no device makes. Since rules version 8.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
-    pub sides: Vec<super::sides::Side>,
+    pub sides: Vec<super::counter::sides::Side>,
     /// Present if the order has been READY, and was opened again. Since rules version 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub reopened: Option<super::reopening::Recorded>,
+    pub reopened: Option<super::counter::reopening::Recorded>,
     /// The guest's allergy. Since rules version 10.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub allergy: crate::allergens::Allergy,

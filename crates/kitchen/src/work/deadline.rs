@@ -1,7 +1,8 @@
 //! Handles deadlines, which are part of the replicated state. When a deadline passes, the leader proposes `DeadlinesDue`, and `apply`
 //! determines which deadline has passed.
 
-use super::{Attempts, burning, disputes, doubt, gates, outcome, steps, stranded_food};
+use super::stopped::stranded_food;
+use super::{Attempts, burning, disputes, doubt, gates, outcome, steps};
 use crate::attempt::AttemptState;
 use crate::command::{Life, Reply};
 use crate::ids::{DeviceId, Millis, PizzaId};

@@ -61,7 +61,7 @@ pub(super) fn dispute_slot(kitchen: &mut Kitchen, pizza: PizzaId, robot: &Device
         return;
     }
     let question = Question::SlotDisputed { pizza, robot: robot.clone(), place: slot.clone(), claim };
-    if !super::homing::postpone_question(kitchen, slot, &question) {
+    if !super::stopped::homing::postpone_question(kitchen, slot, &question) {
         let incident = people::raise_incident(kitchen, question, None);
         kitchen.devices.block_lane(slot, incident);
     }

@@ -71,7 +71,7 @@ pub(crate) fn pass_gates(kitchen: &mut Kitchen) {
     for id in &kitchen.pizzas.ids_in(&WAITING_STATES) {
         let Some(pizza) = kitchen.pizzas.get(id) else { continue };
         match &pizza.gate {
-            Some(_) if super::stranded_food::is_out_of_sight(kitchen, pizza) => {}
+            Some(_) if super::stopped::stranded_food::is_out_of_sight(kitchen, pizza) => {}
             Some(gate) if kitchen.attempts.latest(*id, gate.job).is_none() && gate.incident.is_none() => {
                 let pizza = pizza.clone();
                 start_inspection(kitchen, &pizza);

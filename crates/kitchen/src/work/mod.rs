@@ -12,20 +12,17 @@ pub mod disputes;
 mod doubt;
 mod gates;
 mod held;
-mod homing;
 mod merge;
 pub mod observations;
-mod obstructions;
 mod opening;
 pub mod outbox;
 mod outcome;
 mod picks;
-mod positions;
 mod removals;
 mod rescues;
 mod shelves;
 mod steps;
-mod stranded_food;
+mod stopped;
 
 // Entry points for other folders.
 pub(crate) use burning::{compute_report_grace_ms, discard_reported_overdue, note_emptied_slots, will_burn};
@@ -38,14 +35,11 @@ pub(crate) use disputes::{
 pub(crate) use doubt::{mark_attempts_unknown, proof_ms};
 pub(crate) use gates::{accept_late_rejection, pass_gates, record_verdict};
 pub(crate) use held::{mark_held_attempts, time_holds};
-pub(crate) use homing::{awaits_homing, is_leaving, recall_stopped_robots, review_obstructions};
 pub(crate) use merge::{merge_results, merge_tasks};
 pub(crate) use observations::record_observation;
-pub(crate) use obstructions::{Obstruction, Obstructions, confirm_clear, note_late_ends, take_places_at_startup};
 pub(crate) use opening::{Start, build_start, instruct, open_attempt, watchdog_ms};
 pub(crate) use outcome::{end_attempt, record_overtaken, request_cancel};
 pub(crate) use picks::begin_pick;
-pub(crate) use positions::{doubt_all_positions, doubt_newcomer, record_clear_report, record_unclear_report};
 pub(crate) use removals::{Removals, review_removals};
 pub(crate) use rescues::{
     ask_about_rescue, give_up_rescue, is_taken_out, is_with_staff, note_baked_inside, pack_by_hand,
@@ -55,6 +49,11 @@ pub(crate) use shelves::{
     shelved,
 };
 pub(crate) use steps::abandon_bake;
+pub(crate) use stopped::homing::{awaits_homing, is_leaving, recall_stopped_robots, review_obstructions};
+pub(crate) use stopped::obstructions::{
+    Obstruction, Obstructions, confirm_clear, note_late_ends, take_places_at_startup,
+};
+pub(crate) use stopped::positions::{doubt_all_positions, doubt_newcomer, record_clear_report, record_unclear_report};
 
 use crate::report::{AttemptId, Job, TaskId};
 use crate::state::meta::keeps_in_meta;
@@ -63,7 +62,7 @@ use crate::{DeviceId, InstructionId, PizzaId};
 
 pub use danger::UnattendedOven;
 pub use held::HELD_TOO_LONG;
-pub use homing::HomeFact;
+pub use stopped::homing::HomeFact;
 
 use attempt::Attempt;
 use outbox::{Instruction, Op};

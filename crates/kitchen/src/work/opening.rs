@@ -40,7 +40,7 @@ pub(crate) fn open_attempt(kitchen: &mut Kitchen, pizza: PizzaId, start: Start) 
     let number = next_number(kitchen, pizza, start.job);
     let id = AttemptId { task: TaskId { pizza, job: start.job }, number };
     let max_ms = start.has_watchdog.then(|| match id.task.is_home() {
-        true => super::homing::find_limit_ms(kitchen, &start.device, start.params.ms),
+        true => super::stopped::homing::find_limit_ms(kitchen, &start.device, start.params.ms),
         false => watchdog_ms(kitchen, &start.device, start.job.action(), start.params.ms),
     });
     let params = Params { details: menu::find_details(kitchen, pizza, start.job.action()), ..start.params.clone() };

@@ -1,6 +1,7 @@
 //! Updates lanes, devices and pizzas when an attempt starts or ends.
 
-use super::{disputes, homing, obstructions, opening, picks, shelves, steps};
+use super::stopped::{homing, obstructions};
+use super::{disputes, opening, picks, shelves, steps};
 use crate::attempt::{Attempt, AttemptState, Outcome};
 use crate::event::Event;
 use crate::incident::Question;

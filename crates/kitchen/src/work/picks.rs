@@ -45,7 +45,7 @@ pub(super) fn release_station(kitchen: &mut Kitchen, attempt: &Attempt, outcome:
         }
         Outcome::NotStarted(_) => {}
         Outcome::Failed(_) | Outcome::Vanished(_) => {
-            if !super::homing::postpone_clearing(kitchen, station) {
+            if !super::stopped::homing::postpone_clearing(kitchen, station) {
                 people::ask_to_clear(kitchen, station.clone());
             }
         }

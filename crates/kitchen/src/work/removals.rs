@@ -7,8 +7,10 @@ use serde::{Deserialize, Serialize};
 use crate::device::Recovery;
 use crate::message::Ending;
 use crate::table::{Table, owns_rows};
-use crate::{Action, Device, Job, Kitchen, Life, Millis, Mode, Pizza, PizzaId, Place, Question, Standing};
-use crate::{devices, people, schedule};
+use crate::{
+    Action, Device, Job, Kitchen, Life, Millis, Mode, Pizza, PizzaId, Place, Question, Standing, devices, people,
+    schedule,
+};
 
 /// Time after which a person is asked even though a robot seems able, for example because the robot never gets its gripper free.
 const ROBOT_WAIT_MS: Millis = 120_000;
@@ -150,9 +152,9 @@ fn is_robot_due(kitchen: &Kitchen, slot: &Place) -> bool {
 /// Returns true if the pizza lacks only robots that are silent or restarting: one that takes it out, or one that makes room by going home.
 fn may_robot_return(kitchen: &Kitchen, slot: &Place) -> bool {
     if !kitchen.rules().awaits_returning_robots() {
-        return super::homing::awaits_restart(kitchen, &slot.device);
+        return super::stopped::homing::awaits_restart(kitchen, &slot.device);
     }
-    let may_leave = |(gripper, it)| super::homing::can_go_home(kitchen, gripper, it);
+    let may_leave = |(gripper, it)| super::stopped::homing::can_go_home(kitchen, gripper, it);
     let is_away = |robot: &Device| {
         let is_restarting = robot.recovery == Recovery::Clearing && robot.mode == Mode::Automatic;
         (matches!(robot.life, Life::Suspect | Life::Lost) || robot.mode == Mode::Startup || is_restarting)

@@ -5,7 +5,7 @@
 //! reports. If a robot is lost or a pizza is discarded, a person is asked to clear the affected slot. The slot is not used until it has
 //! been cleared.
 
-use super::homing::postpone_clearing;
+use super::stopped::homing::postpone_clearing;
 use crate::attempt::{Attempt, Outcome};
 use crate::ids::PizzaId;
 use crate::incident::Question;

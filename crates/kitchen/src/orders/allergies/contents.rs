@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::allergens::{AllergenDetails, Allergy, Conflict, Statement};
 use crate::dish::Allergens;
 use crate::item::{Choice, Part, Quantity};
-use crate::orders::sides::Side;
+use crate::orders::counter::sides::Side;
 use crate::{ArchivedOrder, Item, Kitchen, Order, OrderStatus, Pizza, Recipe, legacy};
 
 /// The parts of a pizza's or a side's `Statement` that are not in its list of allergens.

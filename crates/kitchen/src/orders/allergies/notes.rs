@@ -6,7 +6,8 @@ use crate::allergens::Allergy;
 use crate::incident::Subject;
 use crate::message::Ending;
 use crate::order::RemakeRequest;
-use crate::orders::{changes, counter, holding};
+use crate::orders::counter::{self, holding};
+use crate::orders::intake::changes;
 use crate::{Archive, Incident, Kitchen, Order, OrderId, Question, people};
 
 /// Maximum number of texts in a question, so that its row stays small. A later question has the others.

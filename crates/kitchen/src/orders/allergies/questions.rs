@@ -8,7 +8,9 @@ use crate::incident::Subject;
 use crate::item::Choice;
 use crate::message::{Denial, Ending, Hint, OrderReason};
 use crate::order::RemakeRequest;
-use crate::orders::{changes, counter, holding, lifecycle, placing, reopening};
+use crate::orders::cooking::lifecycle;
+use crate::orders::counter::{self, holding, reopening};
+use crate::orders::intake::{changes, placing};
 use crate::{
     Archive, ArchivedOrder, Decision, DiscardReason, Incident, Item, Kitchen, OrderId, OrderStatus, PizzaId, Question,
     people,

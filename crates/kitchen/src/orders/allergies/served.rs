@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use super::{NAMED_MAX, list_undecided};
 use crate::allergens::{Cause, Conflict};
 use crate::incident::Subject;
-use crate::orders::{changes, counter};
+use crate::orders::counter;
+use crate::orders::intake::changes;
 use crate::{ArchivedOrder, Kitchen, Question, people};
 
 /// The conflicts are stored with the order, so that the guest's page warns whatever becomes of the recipe.

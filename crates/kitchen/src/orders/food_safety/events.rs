@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{CLEANING_FORMAT, COLUMNS, KeptRecord, append_record, escape_fields, text};
 use crate::order::RemakeRequest;
-use crate::orders::holding::Packed;
+use crate::orders::counter::holding::Packed;
 use crate::{Device, DeviceKind, Kitchen, Order, OrderStatus, Pizza};
 
 /// Writes the record of a cleaning. The device is in the column of its first step, and `incidents` names the person.
