@@ -2,7 +2,7 @@
 //!
 //! Start here:
 //! - the states of a pizza: `crates/kitchen/src/orders/pizza.rs`, `advance`
-//! - the place where a decision becomes an MQTT message: `crates/controller/src/leader/dispatch.rs`, `due`
+//! - the place where a decision becomes an MQTT message: `crates/controller/src/leader/instructions/dispatch.rs`, `due`
 //! - the failover path: `crates/controller/src/leader/tenure.rs`, `take_charge` → `serve` → `hand_over`
 //!
 //! The program consists of the libraries in `crates/`, re-exported here under short names for tests and benchmarks.

@@ -185,7 +185,7 @@ fn state_machine_does_not_use_clocks_randomness_or_floats() {
 fn tour_and_crate_docs_refer_to_existing_entry_points() {
     let entry_points = [
         ("crates/kitchen/src/orders/pizza.rs", "pub fn advance"),
-        ("crates/controller/src/leader/dispatch.rs", "pub fn due"),
+        ("crates/controller/src/leader/instructions/dispatch.rs", "pub fn due"),
         ("crates/controller/src/leader/tenure.rs", "pub async fn take_charge"),
     ];
     for page in ["docs/develop/architecture.md", "src/lib.rs"] {

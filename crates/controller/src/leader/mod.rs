@@ -5,48 +5,33 @@
 //! needs a majority's confirmation (`lease`). Every entry written during a tenure carries that tenure's epoch. Decisions are made in pure
 //! functions that the simulation also calls: `dispatch::due`, `lease::answer`, `monitor::judge`, `intake::read`.
 
-mod attention;
 pub mod backend_sync;
-mod backoff;
+mod brokers;
 mod configured;
 pub(crate) mod control;
-mod copies;
-pub mod deadlines;
-mod deaf_devices;
-pub mod dispatch;
-pub(crate) mod endpoints;
-mod hearsay;
-pub mod heartbeats;
-mod impairment;
-mod initial_setup;
-pub mod intake;
-pub mod lease;
-pub mod link;
+mod duties;
+mod fitness;
+mod instructions;
+mod liveness;
 pub mod memory;
-pub mod monitor;
-mod neglect;
-mod observations;
-mod positions;
-mod presence;
-mod probes;
-mod promptness;
-mod receipts;
-mod rivals;
-mod room;
-pub mod rules;
+mod reports;
 mod serve;
-mod signing;
 mod status;
 pub mod tenure;
 #[cfg(test)]
 mod tests;
-pub mod throttle;
-mod tickets;
-mod waiting_beats;
+
+pub(crate) use brokers::endpoints;
+pub use brokers::link;
+pub use duties::{deadlines, rules};
+pub use instructions::{dispatch, lease};
+pub use liveness::{heartbeats, monitor};
+pub use reports::{intake, throttle};
 
 use std::sync::Arc;
 use std::time::Duration;
 
+use brokers::link::Connections;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
@@ -57,9 +42,7 @@ use brigade_net::tls::Dialer;
 use brigade_protocol as protocol;
 use brigade_replica::{RaftNode, Sideline, TransferError};
 
-use link::Connections;
-
-pub use heartbeats::HeartbeatRecorder;
+pub use liveness::heartbeats::HeartbeatRecorder;
 pub use status::{BackendProblem, BackendStatus, BrokerStatus, Status};
 pub use tenure::{EndOfTenure, Tenure};
 

@@ -17,19 +17,20 @@ use brigade_protocol::{AllCmd, Cmd, HEARTBEAT_MS, Heartbeat, Leader, Leaf, Lease
 use brigade_replica::Stage;
 use brigade_web::access::{Bucket, Limiter};
 
-use crate::headline::{Control, Headline, Observer};
-
-use super::heartbeats::{ASK_LIMIT, HeartbeatReport, ask_others_within, locate_reports, merged};
-use super::impairment::{Suspicion, choose_successor};
-use super::intake::{MessageAction, is_outdated_leader_message, read};
-use super::link::Inbound;
-use super::monitor::{Impaired, ImpairmentDetector, MonitorInput, devices_to_judge, judge_liveness};
-use super::promptness::is_quorum_overdue;
+use super::brokers::link::Inbound;
+use super::control::neglect;
+use super::fitness::impairment::{Suspicion, choose_successor};
+use super::fitness::promptness::is_quorum_overdue;
+use super::fitness::room;
+use super::instructions::waiting_beats::Beat;
+use super::instructions::{dispatch as deciding, lease, tickets};
+use super::liveness::heartbeats::{ASK_LIMIT, HeartbeatReport, ask_others_within, locate_reports, merged};
+use super::liveness::monitor::{Impaired, ImpairmentDetector, MonitorInput, devices_to_judge, judge_liveness};
+use super::reports::intake::{MessageAction, is_outdated_leader_message, read};
+use super::reports::throttle::Throttle;
 use super::status::BrokerStatus;
 use super::tenure::{EndOfTenure, Shared};
-use super::throttle::Throttle;
-use super::waiting_beats::Beat;
-use super::{dispatch as deciding, lease, neglect, room, tickets};
+use crate::headline::{Control, Headline, Observer};
 
 /// Interval at which the dispatch and monitor tasks run if nothing wakes them.
 const TICK: Duration = Duration::from_millis(200);

@@ -20,17 +20,18 @@ use brigade_net::task::{Task, with_clone};
 use brigade_protocol::LeaderState;
 use brigade_replica::{ProposeError, RaftNode, Stage};
 
-use crate::forecasts::Forecasts;
-
-use super::attention::Attention;
-use super::heartbeats::HeartbeatRecorder;
-use super::lease::QuorumLease;
-use super::link::{Connections, Links};
+use super::brokers::link::{Connections, Links};
+use super::brokers::rivals::RivalWatch;
+use super::duties::{deadlines, initial_setup, rules};
+use super::fitness::promptness::{self, Promptness};
+use super::instructions::lease::QuorumLease;
+use super::instructions::waiting_beats::WaitingBeats;
+use super::liveness::attention::Attention;
+use super::liveness::deaf_devices;
+use super::liveness::heartbeats::HeartbeatRecorder;
 use super::memory::Memory;
-use super::promptness::{self, Promptness};
-use super::rivals::RivalWatch;
-use super::waiting_beats::WaitingBeats;
-use super::{HandOverRequest, Options, Status, backend_sync, deadlines, deaf_devices, initial_setup, rules, serve};
+use super::{HandOverRequest, Options, Status, backend_sync, serve};
+use crate::forecasts::Forecasts;
 
 /// Reason why a tenure ended.
 #[derive(Debug)]

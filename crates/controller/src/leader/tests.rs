@@ -7,17 +7,18 @@ use brigade_kitchen::rows::InMemory;
 use brigade_kitchen::{
     Ages, AttemptState, Command, DeviceId, Entry, Epoch, Kitchen, Life, Millis, NewOrder, Report, Rules,
 };
+use brigade_protocol as protocol;
 use brigade_protocol::{
-    self as protocol, Action, ActionFacts, CancelClass, Conn, ConnState, DeviceKind, Facts, Fence, Heartbeat, Id, Leaf,
-    Mode, Op, Payload, Receipt, State, Topic, ZoneOp, encode,
+    Action, ActionFacts, CancelClass, Conn, ConnState, DeviceKind, Facts, Fence, Heartbeat, Id, Leaf, Mode, Op,
+    Payload, Receipt, State, Topic, ZoneOp, encode,
 };
 
-use super::dispatch::{self, Outgoing};
-use super::intake::{self, MessageAction};
-use super::memory::{DEVICES_MAX, Memory, Pulse};
-use super::monitor::{self, MonitorInput};
-use super::neglect::{Waits, measure_lost_instructions};
-use super::{lease, memory};
+use super::control::neglect::{Waits, measure_lost_instructions};
+use super::instructions::dispatch::{self, Outgoing};
+use super::instructions::lease;
+use super::liveness::monitor::{self, MonitorInput};
+use super::memory::{self, DEVICES_MAX, Memory, Pulse};
+use super::reports::intake::{self, MessageAction};
 
 /// A kitchen with two robots and an oven, plus the leader's in-memory state.
 struct Scene {
@@ -497,11 +498,11 @@ fn task_ages_fall_back_to_upper_bound_if_not_reported() {
 #[test]
 fn devices_get_full_timeout_after_broker_outage() {
     let mut scene = Scene::new();
-    for (device, life) in super::monitor::judge(&scene.kitchen, &scene.memory, &at(9_000)) {
+    for (device, life) in super::liveness::monitor::judge(&scene.kitchen, &scene.memory, &at(9_000)) {
         scene.apply_in_tenure(Command::JudgeDevice { device, life, named: Default::default() });
     }
     assert!(scene.kitchen.are_devices_silent());
-    super::monitor::devices_to_judge(&scene.kitchen, &mut scene.memory, &at(9_000));
+    super::liveness::monitor::devices_to_judge(&scene.kitchen, &mut scene.memory, &at(9_000));
     scene.hear(&robot(), 9_100);
     let lost = |mono| scene.judge(&at(mono)).iter().filter(|(_, life)| *life == Life::Lost).count();
     assert_eq!((lost(14_999), lost(15_000)), (0, 2));
