@@ -3,16 +3,18 @@
 use std::path::PathBuf;
 
 use anyhow::{Context, Result};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use brigade_adapter::pairing::{Pairing, RemovalWatch, find_state_dir};
+use brigade_demo::Mishap;
 use brigade_web::invitation::{Code, Kind};
 
-use super::mishap::Mishap;
-use crate::device::line::{self, Line, LineHandle};
+use crate::device::line::{self, Line};
 use crate::{protocol, telemetry};
+
+pub use brigade_demo::Fault;
 
 /// Arguments of `brigade device`. They override the settings in the line file.
 #[derive(clap::Args)]
@@ -40,16 +42,6 @@ pub struct Args {
     /// Read fault commands from standard input; used by `brigade demo`
     #[arg(long, hide = true)]
     faults_from_stdin: bool,
-}
-
-/// A command to break or repair a running device, sent as one line of JSON.
-#[derive(Debug, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Fault {
-    /// Cuts power to the device.
-    Break(protocol::DeviceId),
-    /// Empties the device's lanes, as a person would, and then restores power to the device.
-    Repair(protocol::DeviceId),
 }
 
 /// A line of standard input.
@@ -99,22 +91,6 @@ fn read_faults() -> mpsc::Receiver<Input> {
         lines.filter_map(|line| serde_json::from_str(&line).ok()).try_for_each(|fault| sender.blocking_send(fault))
     });
     receiver
-}
-
-impl Fault {
-    fn apply(&self, line: &Line, running: &LineHandle) {
-        match self {
-            Self::Break(id) => {
-                running.kill(id);
-            }
-            Self::Repair(id) => {
-                for lane in line.devices.iter().filter(|device| device.id == *id).flat_map(|device| &device.lanes) {
-                    running.clear(id, *lane);
-                }
-                running.revive(id);
-            }
-        }
-    }
 }
 
 impl Args {

@@ -6,30 +6,23 @@ use std::sync::LazyLock;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use brigade_kitchen::Rules;
-use brigade_net::exit::{exit_code, format_error};
+use brigade_net::exit::exit_code;
+use brigade_setup::{self as setup, doctor};
 
-pub mod backend;
-mod backend_file;
 pub mod broker;
-pub mod certs;
 pub mod completions;
 pub mod controller;
 pub mod ctl;
-pub mod demo;
 pub mod device;
-mod doctor;
-pub mod floor;
 pub mod health;
 mod help;
 pub mod human;
-pub mod local;
-mod mishap;
-mod scratch;
-mod setup;
-pub mod simulate;
 mod tools;
 
 pub use brigade_adapter::command as robot;
+pub use brigade_demo::{self as demo, local};
+pub use brigade_setup::{backend, certs};
+pub use brigade_simulate_cli::{self as simulate, floor};
 
 /// The text of `--version`: the release, and the newest rules version that it supports.
 static VERSION: LazyLock<String> =
@@ -142,6 +135,7 @@ pub fn main() -> ExitCode {
 #[cfg(test)]
 mod tests {
     use anyhow::{Context, anyhow};
+    use brigade_net::exit::format_error;
 
     use super::*;
 

@@ -5,6 +5,9 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+/// The key of the copy command among a node's settings.
+pub const COPY_COMMAND: &str = "backup.copy_command";
+
 /// How recent the kitchen's backups are.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]

@@ -13,7 +13,7 @@ use super::declared::{DECLARED, find_key};
 /// The name under which a new node gets the settings among its files.
 pub const FILE: &str = "settings.json";
 /// This key runs a command, so a new node must not take it on the word of the API alone.
-pub const COPY_COMMAND: &str = "backup.copy_command";
+pub use brigade_api::kitchen::upkeep::COPY_COMMAND;
 /// Postpones the switch to newer rules.
 pub const RULES_MAX: &str = "rules_max";
 /// The shared keys of release 0.5.0 that name a file. Only programs for that release need this list: see `declared`.

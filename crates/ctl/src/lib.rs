@@ -1,0 +1,123 @@
+//! The commands of `brigade ctl` that use only a server's HTTP API. Each prints tables, or JSON with `--json`.
+//!
+//! This crate must never open a node's files, so it needs no database. `brigade-setup` has the commands that do. `src/cli/ctl.rs` lists
+//! all of them.
+//!
+//! This crate is internal: its items may change in any release. `brigade::cli::ctl` re-exports the released ones.
+
+#![cfg_attr(not(test), warn(clippy::disallowed_methods))]
+
+// Unlike the standard macros, these don't panic if the reader has gone.
+#[macro_use(eprintln)]
+extern crate brigade_net;
+
+mod alarm;
+mod allergies;
+pub mod audit;
+pub mod backend;
+pub mod bundle;
+pub mod certs;
+mod client;
+pub mod cluster;
+mod confirm;
+pub mod devices;
+pub mod drain;
+pub mod events;
+pub mod explain;
+mod failure;
+mod firmware_file;
+pub mod food_safety;
+mod format;
+pub mod holds;
+pub mod hours;
+pub mod imports;
+pub mod incidents;
+pub mod ingredients;
+pub mod invitations;
+mod item;
+mod json_file;
+pub mod label;
+pub mod menu;
+mod menu_confirmation;
+mod order_changes;
+mod order_names;
+pub mod orders;
+pub mod recipes;
+pub mod report;
+mod said;
+mod spreadsheet;
+mod spreadsheet_reading;
+pub mod status;
+pub mod table;
+pub mod time;
+mod time_argument;
+mod timeline;
+pub mod token;
+pub mod tokens;
+pub mod top;
+mod typed_hours;
+pub mod upgrade;
+pub mod webhooks;
+pub mod zone;
+
+use std::io::Write;
+use std::path::PathBuf;
+
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use brigade_kitchen::text::escape_controls;
+
+pub use client::Client;
+pub use confirm::Confirm;
+pub use failure::{Failure, Refused, hint_for_connection};
+use format::span;
+pub use format::text;
+pub use said::AuditArgs;
+pub use time::time;
+
+pub type Out<'a> = &'a mut (dyn Write + Send);
+
+/// Context shared by all subcommands.
+pub struct Session {
+    pub client: Client,
+    /// The kitchen's CA certificate, if given.
+    pub ca: Option<PathBuf>,
+    /// Bearer token sent with each request.
+    pub token: Option<String>,
+    pub json: bool,
+    pub said: AuditArgs,
+}
+
+impl Session {
+    /// Prints the whole response with `--json`, including unknown fields. Otherwise, parses it and formats it with `text`.
+    pub fn print<T: DeserializeOwned>(
+        &self,
+        out: Out<'_>,
+        answer: &Value,
+        text: impl FnOnce(&T) -> String,
+    ) -> Result<(), Failure> {
+        let text = if self.json { format!("{answer:#}\n") } else { text(&parse(answer)?) };
+        Ok(out.write_all(escape_lines(&text).as_bytes())?)
+    }
+}
+
+pub fn with_scheme(url: &str) -> String {
+    let url = url.trim_end_matches('/');
+    if url.contains("://") { url.to_owned() } else { format!("http://{url}") }
+}
+
+/// Escapes all control characters except line feeds.
+pub fn escape_lines(text: &str) -> String {
+    text.split('\n').map(escape_controls).collect::<Vec<_>>().join("\n")
+}
+
+/// Converts a response to its type.
+pub fn parse<T: DeserializeOwned>(answer: &Value) -> Result<T, Failure> {
+    T::deserialize(answer).map_err(|why| Failure::Unreadable { why: why.to_string() })
+}
+
+/// Returns the items of a list as the server sent them, for output with `--json` or to send them back.
+fn raw_items(answer: &Value) -> &[Value] {
+    answer["items"].as_array().map_or(&[], Vec::as_slice)
+}
