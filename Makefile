@@ -24,7 +24,7 @@ PACKAGED := --package brigade --package brigade-adapter --package brigade-confor
 ARTIFACTS := $(TARGET)/release-artifacts
 SERVERS_REQUIRED := BRIGADE_NEEDS_MOSQUITTO=1 BRIGADE_NEEDS_POSTGRES=1
 ISOLATED := unshare --net --pid --fork --kill-child --mount-proc
-INSTALL_TEST := $(ISOLATED) python3 -B tests/install/run.py $(TARGET)/debug/brigade
+INSTALL_TEST := $(ISOLATED) python3 -B tests/python/install/run.py $(TARGET)/debug/brigade
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test test-all test-heavy verify fix build docs release deps \
@@ -53,7 +53,7 @@ verify: deps ## Check formatting, lints, types, API docs, prose, and the tables 
 	scripts/prose
 	scripts/reference --check
 	scripts/lint
-	node --import ./tests/page/logic/browser.mjs --test tests/page/logic/*.test.mjs
+	node --import ./tests/python/page/logic/browser.mjs --test tests/python/page/logic/*.test.mjs
 	$(CARGO) clippy --workspace --all-targets -- --deny warnings
 	RUSTDOCFLAGS="--deny warnings" $(CARGO) doc --workspace --no-deps
 
@@ -185,7 +185,7 @@ long-robots: deps ## Pair, commission, reboot, upgrade and purge robots with the
 	$(BUILD_TESTED) --workspace --bins --examples
 	RUST_CAMERA=$(abspath $(TARGET))/debug/examples/paired $(INSTALL_TEST) firmware rust_example_pairs_and_inspects
 	scripts/deb $(TARGET)/robots $(TARGET)/debug
-	python3 -B tests/install/boxes.py $(TARGET)/month/base
+	python3 -B tests/python/install/boxes.py $(TARGET)/month/base
 	ROBOT_PACKAGES=$(abspath $(TARGET))/robots BOX_BASE=$(abspath $(TARGET))/month/base \
 		$(INSTALL_TEST) integrator robots_go_from_bare_machine_to_purge
 
@@ -223,7 +223,7 @@ long-page: deps ## Test the web pages in Chromium, and save screenshots in targe
 long-camera: deps ## Test the camera with its real model in a kitchen, and save screenshots in target/camera; installs PyTorch
 	$(BUILD_TESTED)
 	@scripts/install-deps page
-	tests/camera/run $(TARGET)/debug/brigade $(TARGET)/camera
+	tests/python/camera/run $(TARGET)/debug/brigade $(TARGET)/camera
 
 long-monitoring: deps ## Check the metrics, alerts and dashboard with promtool
 	scripts/with-promtool $(TEST_LIGHT) --test repository -- monitoring::
@@ -252,7 +252,7 @@ example-micropython: deps ## Test the oven in MicroPython; needs root, and micro
 
 example-mujoco: mujoco-deps ## Test the MuJoCo example; to skip the build, give PROGRAM=path/to/brigade
 	$(if $(PROGRAM),,$(BUILD_TESTED))
-	examples/mujoco/python.sh tests/examples/run.py $(MUJOCO_PROGRAM) test_mujoco
+	examples/mujoco/python.sh tests/python/examples/run.py $(MUJOCO_PROGRAM) test_mujoco
 
 demo-mujoco: mujoco-deps $(if $(PROGRAM),,build) ## Cook with two arms in a physics engine, and kill the leader
 	examples/mujoco/python.sh examples/mujoco/demo.py $(MUJOCO_PROGRAM)
@@ -292,7 +292,7 @@ bench-faults: deps ## Measure failovers after eight faults, beside etcd: TRIALS=
 
 bench-witness: deps ## Measure orders and failovers with a witness that is 80 ms away; needs root
 	$(CARGO) build --release --locked --package brigade
-	$(ISOLATED) python3 -B tests/install/run.py $(TARGET)/release/brigade witness_times measure
+	$(ISOLATED) python3 -B tests/python/install/run.py $(TARGET)/release/brigade witness_times measure
 
 bench-archive: deps ## Measure the restart and replacement of a replica with 1,000,000 archived orders; needs 15 GB in FIGURES_DIR
 	$(TEST) --lib million_archived_orders -- --ignored --nocapture
@@ -320,19 +320,19 @@ deb-arm64: deps ## Build the Debian packages for arm64 on another kind of machin
 	programs=$$(scripts/build-arm64 $(or $(PROFILE),release) $(PACKAGED)) && scripts/deb $(TARGET)/arm64/packages "$$programs"
 
 compose-test: deps ## Build the image from source, run docker-compose.yml and kill its containers; needs root
-	python3 -B tests/compose/run.py $(TARGET)/compose $(PROFILES)
+	python3 -B tests/python/compose/run.py $(TARGET)/compose $(PROFILES)
 
 kubernetes-test: deps ## Validate the Kubernetes manifests, and run their pods as processes; needs root
 	$(BUILD_TESTED)
 	scripts/kubernetes-test
 
 package-test: deb ## Install, run and remove the Debian package in a separate Debian system; needs root
-	python3 tests/package/run.py $$(ls $(ARTIFACTS)/brigade_*.deb) $(TARGET)/package
+	python3 tests/python/package/run.py $$(ls $(ARTIFACTS)/brigade_*.deb) $(TARGET)/package
 
 # --debug saves a second release build. The package and the tarball already test the optimised program.
 install-test: release ## Run the demo and `init` from the package, the tarball and `cargo install`
 	$(CARGO) install --debug --locked --force --git file://$(CURDIR) --root $(TARGET)/installed brigade
-	python3 tests/package/programs.py $(ARTIFACTS)/brigade_*.deb $(ARTIFACTS)/brigade-*.tar.gz $(TARGET)/installed/bin/brigade
+	python3 tests/python/package/programs.py $(ARTIFACTS)/brigade_*.deb $(ARTIFACTS)/brigade-*.tar.gz $(TARGET)/installed/bin/brigade
 
 deps:
 	@scripts/install-deps

@@ -1,5 +1,5 @@
 //! Says what each key of a server's configuration is. Joining, `doctor`, backups, restores and the debug bundle follow these declarations,
-//! and keep no lists of their own. tests/config_keys.rs fails for a key without one.
+//! and keep no lists of their own. tests/light/config_keys.rs fails for a key without one.
 
 use serde_json::Value;
 

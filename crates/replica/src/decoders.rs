@@ -1,5 +1,5 @@
 //! Fuzzes the decoders for peer and disk data: Raft messages, log entries, votes, the identity file and snapshot files. See
-//! tests/decoders/ for the requirements on every decoder.
+//! tests/light/decoders/ for the requirements on every decoder.
 
 use std::fs::File;
 use std::io;

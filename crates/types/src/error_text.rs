@@ -1,6 +1,6 @@
 //! Recognizes other libraries' errors that have no code, only a text. No other module may depend on such a text.
 //!
-//! Each test below gets its error from the real library, so it fails if an update changes the wording. `tests/tls` does the same for
+//! Each test below gets its error from the real library, so it fails if an update changes the wording. `tests/system/tls` does the same for
 //! [`find_tls_mistake`].
 
 use std::io;

@@ -14,7 +14,7 @@ impl Drop for Robot {
 
 impl Robot {
     pub fn start(broker: &str, kitchen: &str, id: &str) -> Self {
-        let script = crate::repository().join("tests/python/robot.py");
+        let script = crate::repository().join("tests/python/client/robot.py");
         let mut command = Command::new(interpreter());
         command.arg(script).args([broker, kitchen, id]).stdin(Stdio::null());
         Self(command.spawn().expect("Python can be started"))

@@ -1,4 +1,4 @@
-//! Opens a database of every schema version, as the program of that version wrote it (tests/releases/surface/database.py).
+//! Opens a database of every schema version, as the program of that version wrote it (tests/python/surface/database.py).
 
 use std::collections::BTreeMap;
 use std::io::Read;

@@ -1,4 +1,4 @@
-//! Tests that holds survive emergency stops, reboots and restores. See tests/http/holds.rs for tests in which one person tries to change
+//! Tests that holds survive emergency stops, reboots and restores. See tests/light/http/holds.rs for tests in which one person tries to change
 //! another person's hold.
 
 use brigade_kitchen::holds::HOLDS_MAX;

@@ -2,7 +2,7 @@
 //!
 //! As in Raft, a commit needs a majority, and a disconnected leader still believes that it is the leader. The next leader commits a prefix
 //! of the previous leader's uncommitted proposals, and the rest are lost. An error never proves that an entry was not applied. Votes,
-//! disks and networks are tested with real replicas in crates/replica/tests/storage, tests/chaos and tests/power.
+//! disks and networks are tested with real replicas in crates/replica/tests/storage, tests/system/chaos and tests/system/power.
 
 use std::collections::VecDeque;
 

@@ -1,5 +1,5 @@
-//! Tests the body and query decoders with random and mutated input. Decoding must either succeed or return the right kind of problem. tests/decoders/
-//! lists the requirements for all decoders, and tests/http/fuzz.rs sends complete requests.
+//! Tests the body and query decoders with random and mutated input. Decoding must either succeed or return the right kind of problem. tests/light/decoders/
+//! lists the requirements for all decoders, and tests/light/http/fuzz.rs sends complete requests.
 
 use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderMap, HeaderValue, Uri};

@@ -1,5 +1,5 @@
-//! A scripted day that uses every command and every rule. Its log is recorded once for each rules version, and `tests/releases` replays
-//! the recordings. When you add a command or a rule, add it to a chapter; `tests/releases/coverage.rs` fails until you do.
+//! A scripted day that uses every command and every rule. Its log is recorded once for each rules version, and `tests/system/releases` replays
+//! the recordings. When you add a command or a rule, add it to a chapter; `tests/system/releases/coverage.rs` fails until you do.
 
 mod absence;
 mod arms;
