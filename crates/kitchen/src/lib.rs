@@ -4,8 +4,9 @@
 //! uses no clock, random numbers, logging, floats, hash maps or I/O, and knows nothing about nodes, brokers or disks. It is
 //! called by `state_machine` in the `replica` crate, by tests and by simulations.
 //!
-//! Reading order: `orders::pizza` (the state machine of one pizza), `command` and `event` (input and output), `schedule` (which step starts
-//! next), `work::outcome` and `work::steps` (the effects of a report), `devices::liveness` (lost, stuck and rebooted devices).
+//! Reading order: `phases` (the order of work for each entry), `orders::pizza` (the state machine of one pizza), `command` and `event` (input
+//! and output), `schedule` (which step starts next), `work::outcome` and `work::steps` (the effects of a report), `devices::health` (lost,
+//! stuck and rebooted devices).
 
 pub mod backend;
 pub mod command;
@@ -19,6 +20,7 @@ pub mod menu;
 mod message;
 pub mod orders;
 pub mod people;
+mod phases;
 pub mod recipe;
 pub mod refusal;
 pub mod rules;
@@ -178,39 +180,15 @@ impl Kitchen {
     /// Applies a committed entry. This never fails: the reply contains the reason for a refusal. A refused edit from the backend still stores
     /// its allergy.
     pub fn apply(&mut self, index: u64, entry: &Entry, archive: &dyn Archive) -> Applied {
-        let applied = self.change_state(index, entry, archive);
+        let applied = phases::run_phases(self, index, entry, archive);
         Applied { rows: self.drain_rows(), ..applied }
     }
 
     /// Like `apply`, but leaves `Applied::rows` empty. This is faster, and suits a simulation that never stores the state.
     pub fn apply_in_memory(&mut self, index: u64, entry: &Entry, archive: &dyn Archive) -> Applied {
-        let applied = self.change_state(index, entry, archive);
+        let applied = phases::run_phases(self, index, entry, archive);
         self.forget_touched_rows();
         applied
-    }
-
-    fn change_state(&mut self, index: u64, entry: &Entry, archive: &dyn Archive) -> Applied {
-        let before = self.clock;
-        self.clock.advance(index, entry);
-        self.scratch = Scratch::default();
-        orders::count_outage(self);
-        orders::turn_day(self);
-        let result = leadership::check_epoch(self, entry).and_then(|()| self.execute(entry, archive));
-        if let Some(asked) = &entry.asked {
-            people::record_request(self, entry, asked, &result, archive);
-        }
-        menu::correct_removed_dishes(self);
-        menu::report_removed_allergens(self, entry, archive);
-        orders::allergies::spread_added_allergens(self, archive);
-        self.printing.connect(!self.settings().label_printer.is_empty());
-        let reply = result.unwrap_or_else(|denial| Reply::Refused(denial.into()));
-        orders::status_index::index_older_orders(self, archive);
-        orders::apply_retention_limits(self, archive);
-        schedule::settle(self);
-        orders::allergies::review_allergies(self, archive);
-        journal::record_entry(self, entry, before, archive);
-        let scratch = std::mem::take(&mut self.scratch);
-        Applied { reply, events: scratch.events, rows: Vec::new(), archive: scratch.archive }
     }
 
     fn execute(&mut self, entry: &Entry, archive: &dyn Archive) -> Result<Reply, Denial> {

@@ -8,7 +8,7 @@ use crate::{Action, Device, Kitchen, devices};
 
 /// Reassigns exits whose robot is no longer available. If no replacement is found, a pizza that has not been loaded yet stays out of
 /// the oven. A pizza that is already in the oven is taken out by the next free robot.
-pub(super) fn renew_exits(kitchen: &mut Kitchen) {
+pub(crate) fn renew_exits(kitchen: &mut Kitchen) {
     for id in &kitchen.pizzas.ids_in(&[PizzaState::Loading, PizzaState::Baking, PizzaState::Baked]) {
         let Some(pizza) = kitchen.pizzas.get(id) else { continue };
         let kept = pizza

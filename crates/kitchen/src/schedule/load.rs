@@ -21,7 +21,7 @@ pub(crate) struct Entry {
 }
 
 /// Instructs each robot to load its pizza once the oven has accepted the bake task.
-pub(super) fn open_loads(kitchen: &mut Kitchen) {
+pub(crate) fn open_loads(kitchen: &mut Kitchen) {
     for pizza in super::in_state(kitchen, PizzaState::Loading) {
         let (Some(slot), Custody::On(gripper)) = (pizza.oven.clone(), pizza.custody.clone()) else { continue };
         let is_obstructed =

@@ -1,4 +1,4 @@
-//! The scheduler: decides which step starts on which device, and when. It runs after every log entry.
+//! The scheduler: decides which step starts on which device, and when. `crate::phases` runs it after every log entry.
 //!
 //! The main rule is to reserve the exit before loading. A pizza goes into an oven only if an after-oven robot is reserved to take it out
 //! before it burns. A late load costs little, but a late unload burns food. Each run considers only the pizzas in progress and the most
@@ -39,13 +39,17 @@ mod workload;
 
 // Entry points for other folders.
 pub(crate) use conveyor::is_reachable;
-pub(crate) use exits::{can_unload, may_take_exits};
+pub(crate) use exits::{can_unload, may_take_exits, renew_exits};
 pub(crate) use explain::{explain_device, explain_pizza};
 pub(crate) use forecast::{quote, ready_by_rate};
 pub(crate) use limit::{current_limit, current_rate, line, list_belts, measure_workload};
-pub(crate) use off_limits::{is_off_limits, is_on_hold};
-pub(crate) use outlook::{forecast_order, sample_quote};
-pub(crate) use unload::find_free_gripper;
+pub(crate) use load::open_loads;
+pub(crate) use off_limits::{cancel_off_limits_transfers, is_off_limits, is_on_hold};
+pub(crate) use outlook::{follow_outlook, forecast_order, sample_quote};
+pub(crate) use shared_arm::free_blocked_arms;
+pub(crate) use shelve::fetch_shelved;
+pub(crate) use timed_unload::schedule_timed_unloads;
+pub(crate) use unload::{find_free_gripper, finish_unloaded, unload_baked};
 
 use super::ids::{Millis, PizzaId};
 use super::pizza::{Pizza, PizzaState, Place};
@@ -53,7 +57,6 @@ use super::recipe::Recipe;
 use super::report::Content;
 use super::state::meta::keeps_in_meta;
 use super::{Device, Kitchen};
-use crate::{backend, devices, legacy, menu, orders, people, status, work};
 
 /// Number of waiting pizzas that each run considers.
 pub(crate) const LOOK_AHEAD: usize = 64;
@@ -87,78 +90,11 @@ impl Replan {
     pub(crate) fn at(&self) -> Option<Millis> {
         self.at
     }
-}
 
-/// Starts every step that can start now. Higher-priority steps are started first, because all steps compete for the same robots and
-/// slots.
-pub(crate) fn settle(kitchen: &mut Kitchen) {
-    kitchen.replan.at = None;
-    if kitchen.in_charge().is_some() {
-        devices::review_temperatures(kitchen);
-        orders::ask_if_overdue_is_due(kitchen);
-        work::time_holds(kitchen);
-        devices::repeat_resumes(kitchen);
-        devices::forget_pauses(kitchen);
-        devices::review_twins(kitchen);
-        devices::review_sensors(kitchen);
-        devices::review_recalled_pizzas(kitchen);
-        // A device that has just been cleaned is locked until here, and the next one needs it as a stand-in.
-        people::review_locks(kitchen);
-        // A stopped robot leaves first, before any new question could keep it in its place.
-        work::review_obstructions(kitchen);
-        devices::review_cleaning(kitchen);
-        // First discard missing pizzas and handle inspections, because the other steps depend on where each pizza is.
-        devices::remake_missing_pizzas(kitchen);
-        devices::report_fallen_pizzas(kitchen);
-        work::pass_gates(kitchen);
-        secure_stations(kitchen);
-        // Replace lost exit reservations before loading anything, because no pizza may go into an oven without a reservation.
-        exits::renew_exits(kitchen);
-        load::open_loads(kitchen);
-        // After-oven robots first finish or shelve the pizzas they are holding. Free robots then unload the ovens, which takes priority
-        // over fetching pizzas from the shelves.
-        unload::finish_unloaded(kitchen);
-        unload::unload_baked(kitchen);
-        // No person is asked to do what a robot can, so a busy robot must get to its discarded pizzas before it starts new work.
-        if kitchen.rules().prefers_robots_for_removals() {
-            devices::clear_lanes(kitchen);
-        }
-        shelve::fetch_shelved(kitchen);
-        // The remaining slots and robots are used for new work, starting with prepared pizzas.
-        if kitchen.rules().plans_with_futures() {
-            outlook::follow_outlook(kitchen);
-            shared_arm::free_blocked_arms(kitchen);
-        } else {
-            legacy::scheduler::reserve_slots(kitchen);
-            legacy::scheduler::begin_preps(kitchen);
-        }
-        // Announce upcoming orders to the backend only after the scheduler has started as many orders as it can.
-        backend::announce_starts(kitchen);
-        orders::finish_orders_without_pizzas(kitchen);
-        orders::ask_about_held_pizzas(kitchen);
-        // Send idle robots to clear lanes. Then start self-tests on devices that are returning to service.
-        devices::clear_lanes(kitchen);
-        if kitchen.rules().locks_stations() {
-            work::review_removals(kitchen);
-            secure_stations(kitchen);
-        }
-        devices::test_returned_devices(kitchen);
-        devices::time_probations(kitchen);
-        // Instruct any robots that are still idle to unload the pizzas whose bakes are about to end.
-        timed_unload::schedule_timed_unloads(kitchen);
-        menu::expire_marks(kitchen);
-        menu::review_stock(kitchen);
-        orders::report_stranded_orders(kitchen);
-        people::escalate_questions(kitchen);
+    /// Stops the timer. The next run of the scheduler sets it again for each step that it postpones.
+    pub(crate) fn clear(&mut self) {
+        self.at = None;
     }
-    status::refresh_status(kitchen);
-}
-
-/// Locks the stations that a person is asked to reach into, and calls back the robots that have been sent to such places.
-fn secure_stations(kitchen: &mut Kitchen) {
-    people::review_locks(kitchen);
-    off_limits::cancel_off_limits_transfers(kitchen);
-    work::recall_stopped_robots(kitchen);
 }
 
 /// Returns true if the device can be given new work now.

@@ -24,7 +24,7 @@ pub(crate) fn is_on_hold(kitchen: &Kitchen, station: &DeviceId) -> bool {
 }
 
 /// Cancels transfers that have not started and would reach into an off-limits place.
-pub(super) fn cancel_off_limits_transfers(kitchen: &mut Kitchen) {
+pub(crate) fn cancel_off_limits_transfers(kitchen: &mut Kitchen) {
     let reaches_in = |a: &&Attempt| {
         kitchen.locks.contains(&a.device) || a.touches.iter().any(|p| p.device != a.device && is_off_limits(kitchen, p))
     };

@@ -9,7 +9,7 @@ use crate::{Action, Content, Device, DiscardReason, Kitchen, Millis, Pizza, Pizz
 /// Time that the arm needs, in transfers: one to discard, one to unload, and one as a margin.
 const RESCUE_TRANSFERS: Millis = 3;
 
-pub(super) fn free_blocked_arms(kitchen: &mut Kitchen) {
+pub(crate) fn free_blocked_arms(kitchen: &mut Kitchen) {
     if !devices::has_layout(kitchen) {
         return;
     }

@@ -50,7 +50,7 @@ fn shelving_prevents_burn(kitchen: &Kitchen, robot: &DeviceId, pizza: &Pizza, re
 }
 
 /// Sends idle robots to fetch shelved pizzas, unless the robots are needed elsewhere.
-pub(super) fn fetch_shelved(kitchen: &mut Kitchen) {
+pub(crate) fn fetch_shelved(kitchen: &mut Kitchen) {
     for id in work::shelved(kitchen) {
         let Some(pizza) = kitchen.pizzas.get(&id).cloned() else { continue };
         let (Some(recipe), Some(slot)) = (super::recipe_of(kitchen, &pizza), pizza.place().cloned()) else { continue };

@@ -19,7 +19,7 @@ const PUNCTUAL_PERMILLE: u32 = 20;
 
 /// Schedules timed unloads, starting with the bake that ends first. Cancels a timed unload if its robot is needed for a more urgent
 /// pizza or is no longer available.
-pub(super) fn schedule_timed_unloads(kitchen: &mut Kitchen) {
+pub(crate) fn schedule_timed_unloads(kitchen: &mut Kitchen) {
     if !kitchen.rules().times_unloads() {
         return;
     }

@@ -12,7 +12,7 @@ use crate::{Action, Device, Kitchen, devices, orders, work};
 
 /// Finishes the pizzas that after-oven robots are holding, except for pizzas that are waiting for a verdict. If finishing a pizza would
 /// take so long that another one burns, the robot shelves the pizza instead.
-pub(super) fn finish_unloaded(kitchen: &mut Kitchen) {
+pub(crate) fn finish_unloaded(kitchen: &mut Kitchen) {
     for pizza in super::in_state(kitchen, PizzaState::Unloaded) {
         let Some(place) = pizza.place().cloned() else { continue };
         if pizza.gate.is_some() || !super::lane_is_ready(kitchen, &place, pizza.id) {
@@ -31,7 +31,7 @@ pub(super) fn finish_unloaded(kitchen: &mut Kitchen) {
 
 /// Takes baked pizzas out of the ovens, starting with the one that would burn first. Pizzas that can no longer be saved come
 /// last.
-pub(super) fn unload_baked(kitchen: &mut Kitchen) {
+pub(crate) fn unload_baked(kitchen: &mut Kitchen) {
     let mut baked = super::in_state(kitchen, PizzaState::Baked);
     baked.sort_by_key(|p| (work::will_burn(kitchen, p), p.burn_at, p.id));
     for pizza in baked {

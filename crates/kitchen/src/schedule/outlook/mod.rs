@@ -108,7 +108,7 @@ impl StoredOutlook {
 }
 
 /// Starts the loads and preparations that are due.
-pub(super) fn follow_outlook(kitchen: &mut Kitchen) {
+pub(crate) fn follow_outlook(kitchen: &mut Kitchen) {
     let ready: Vec<PizzaId> = load::ready_to_load(kitchen).iter().map(|pizza| pizza.id).collect();
     if (kitchen.pizzas.queue().is_empty() && !has_pizza_in_gripper(kitchen)) || !status::can_bake_and_finish(kitchen) {
         return kitchen.outlook.clear();
