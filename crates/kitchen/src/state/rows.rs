@@ -16,6 +16,9 @@ use crate::{Kitchen, Meta, Rules, orders};
 /// Version of the encoding.
 const VERSION: u8 = 1;
 
+/// The first byte of the metadata row's key. `each_table` has the bytes of all other rows.
+const META: u8 = b'm';
+
 /// Maximum nesting depth when decoding. The kitchen's own data is nested fewer than 20 levels deep.
 const DEPTH_MAX: usize = 200;
 
@@ -74,156 +77,6 @@ pub struct BadRow {
     pub why: String,
 }
 
-/// Identifies the table that a row belongs to. It is encoded in the first byte of the row's key.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum RowKey {
-    Meta,
-    Settings,
-    Recipe,
-    Mark,
-    Stock,
-    Refill,
-    Order,
-    EarlyCancellation,
-    Pizza,
-    Attempt,
-    Device,
-    Learned,
-    Outlook,
-    Outbox,
-    Incident,
-    Escalation,
-    Feed,
-    Webhook,
-    Delivery,
-    Token,
-    Hold,
-    Invitation,
-    Member,
-    Pairing,
-    Common,
-    Hours,
-    Original,
-    Draft,
-    Calendar,
-    Holding,
-    Sensor,
-    Unproven,
-    Removal,
-    Lock,
-    Escalated,
-    Pause,
-    Journal,
-    Availability,
-    Waste,
-    Obstruction,
-    Counter,
-    Ledger,
-    IndexBacklog,
-    Guests,
-    Printing,
-}
-
-impl RowKey {
-    const ALL: [Self; 45] = [
-        Self::Meta,
-        Self::Settings,
-        Self::Recipe,
-        Self::Mark,
-        Self::Stock,
-        Self::Refill,
-        Self::Order,
-        Self::EarlyCancellation,
-        Self::Pizza,
-        Self::Attempt,
-        Self::Device,
-        Self::Learned,
-        Self::Outlook,
-        Self::Outbox,
-        Self::Incident,
-        Self::Escalation,
-        Self::Feed,
-        Self::Webhook,
-        Self::Delivery,
-        Self::Token,
-        Self::Hold,
-        Self::Invitation,
-        Self::Member,
-        Self::Pairing,
-        Self::Common,
-        Self::Hours,
-        Self::Original,
-        Self::Draft,
-        Self::Calendar,
-        Self::Holding,
-        Self::Sensor,
-        Self::Unproven,
-        Self::Removal,
-        Self::Lock,
-        Self::Escalated,
-        Self::Pause,
-        Self::Journal,
-        Self::Availability,
-        Self::Waste,
-        Self::Obstruction,
-        Self::Counter,
-        Self::Ledger,
-        Self::IndexBacklog,
-        Self::Guests,
-        Self::Printing,
-    ];
-
-    fn byte(self) -> u8 {
-        match self {
-            Self::Meta => b'm',
-            Self::Settings => b's',
-            Self::Recipe => b'r',
-            Self::Mark => b'u',
-            Self::Stock => b'g',
-            Self::Refill => b'n',
-            Self::Order => b'o',
-            Self::EarlyCancellation => b'c',
-            Self::Pizza => b'p',
-            Self::Attempt => b'a',
-            Self::Device => b'd',
-            Self::Learned => b'l',
-            Self::Outlook => b'k',
-            Self::Outbox => b'x',
-            Self::Incident => b'i',
-            Self::Escalation => b'e',
-            Self::Feed => b'f',
-            Self::Webhook => b'w',
-            Self::Delivery => b'y',
-            Self::Token => b't',
-            Self::Hold => b'h',
-            Self::Invitation => b'I',
-            Self::Member => b'M',
-            Self::Pairing => b'P',
-            Self::Common => b'C',
-            Self::Hours => b'H',
-            Self::Original => b'O',
-            Self::Draft => b'D',
-            Self::Calendar => b'N',
-            Self::Holding => b'K',
-            Self::Sensor => b'S',
-            Self::Unproven => b'U',
-            Self::Removal => b'R',
-            Self::Lock => b'L',
-            Self::Escalated => b'E',
-            Self::Pause => b'Z',
-            Self::Journal => b'J',
-            Self::Availability => b'A',
-            Self::Waste => b'W',
-            Self::Obstruction => b'B',
-            Self::Counter => b'Q',
-            Self::Ledger => b'G',
-            Self::IndexBacklog => b'X',
-            Self::Guests => b'T',
-            Self::Printing => b'V',
-        }
-    }
-}
-
 /// Encodes a value for a row.
 pub fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(VALUE_BYTES);
@@ -249,16 +102,16 @@ pub fn from_message_pack<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, rmp_ser
     T::deserialize(&mut deserializer)
 }
 
-fn key<K: Serialize>(table: RowKey, key: &K) -> Vec<u8> {
+fn key<K: Serialize>(table: u8, key: &K) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(KEY_BYTES);
-    bytes.push(table.byte());
+    bytes.push(table);
     rmp_serde::encode::write_named(&mut bytes, key).expect("the kitchen's keys can be encoded");
     bytes
 }
 
 /// Returns the key of the metadata row, which is stored first and contains the rules version.
 pub fn meta_key() -> Vec<u8> {
-    key(RowKey::Meta, &0u8)
+    key(META, &0u8)
 }
 
 /// Reads the active rules version from the metadata row. A new kitchen does not have this row yet.
@@ -271,53 +124,54 @@ pub fn rules_in(meta: Option<&[u8]>) -> Result<Rules, String> {
     meta.map_or(Ok(Rules::FIRST), |meta| decode::<RulesField>(meta).map(|meta| meta.rules))
 }
 
-/// Invokes the given macro once for each table, passing the table's `RowKey` variant and field name.
+/// Declares each kind of row: the first byte of its keys, and the field of `Kitchen` that holds its table. Invokes the given macro once for
+/// each kind. The bytes are stored, so they never change, and entries list their changed rows in this order.
 macro_rules! each_table {
     ($do:ident) => {
-        $do!(Settings, settings);
-        $do!(Recipe, recipes);
-        $do!(Mark, marks);
-        $do!(Stock, stock);
-        $do!(Refill, refills);
-        $do!(Order, orders);
-        $do!(EarlyCancellation, early_cancellations);
-        $do!(Pizza, pizzas);
-        $do!(Attempt, attempts);
-        $do!(Device, devices);
-        $do!(Learned, learned);
-        $do!(Outlook, outlook);
-        $do!(Outbox, outbox);
-        $do!(Incident, incidents);
-        $do!(Escalation, escalations);
-        $do!(Feed, feed);
-        $do!(Webhook, webhooks);
-        $do!(Delivery, webhooks.deliveries);
-        $do!(Token, tokens);
-        $do!(Hold, holds);
-        $do!(Invitation, enrolment.invitations);
-        $do!(Member, enrolment.members);
-        $do!(Pairing, enrolment.pairings);
-        $do!(Common, enrolment.common);
-        $do!(Hours, hours);
-        $do!(Original, originals);
-        $do!(Draft, drafts);
-        $do!(Calendar, numbering);
-        $do!(Holding, holding);
-        $do!(Sensor, sensors);
-        $do!(Unproven, unproven);
-        $do!(Removal, removals);
-        $do!(Lock, locks);
-        $do!(Escalated, escalated);
-        $do!(Pause, pauses);
-        $do!(Journal, journal);
-        $do!(Availability, availability);
-        $do!(Waste, waste);
-        $do!(Obstruction, obstructions);
-        $do!(Counter, counter);
-        $do!(Ledger, ledger);
-        $do!(IndexBacklog, index_backlog);
-        $do!(Guests, guests);
-        $do!(Printing, printing);
+        $do!(b's', settings);
+        $do!(b'r', recipes);
+        $do!(b'u', marks);
+        $do!(b'g', stock);
+        $do!(b'n', refills);
+        $do!(b'o', orders);
+        $do!(b'c', early_cancellations);
+        $do!(b'p', pizzas);
+        $do!(b'a', attempts);
+        $do!(b'd', devices);
+        $do!(b'l', learned);
+        $do!(b'k', outlook);
+        $do!(b'x', outbox);
+        $do!(b'i', incidents);
+        $do!(b'e', escalations);
+        $do!(b'f', feed);
+        $do!(b'w', webhooks);
+        $do!(b'y', webhooks.deliveries);
+        $do!(b't', tokens);
+        $do!(b'h', holds);
+        $do!(b'I', enrolment.invitations);
+        $do!(b'M', enrolment.members);
+        $do!(b'P', enrolment.pairings);
+        $do!(b'C', enrolment.common);
+        $do!(b'H', hours);
+        $do!(b'O', originals);
+        $do!(b'D', drafts);
+        $do!(b'N', numbering);
+        $do!(b'K', holding);
+        $do!(b'S', sensors);
+        $do!(b'U', unproven);
+        $do!(b'R', removals);
+        $do!(b'L', locks);
+        $do!(b'E', escalated);
+        $do!(b'Z', pauses);
+        $do!(b'J', journal);
+        $do!(b'A', availability);
+        $do!(b'W', waste);
+        $do!(b'B', obstructions);
+        $do!(b'Q', counter);
+        $do!(b'G', ledger);
+        $do!(b'X', index_backlog);
+        $do!(b'T', guests);
+        $do!(b'V', printing);
     };
 }
 
@@ -359,10 +213,10 @@ impl Kitchen {
     pub(crate) fn drain_rows(&mut self) -> Vec<Row> {
         let mut rows = Vec::new();
         macro_rules! drain {
-            ($table:ident, $($field:ident).+) => {
+            ($table:literal, $($field:ident).+) => {
                 if self.$($field).+.is_touched() {
                     for (k, row) in self.$($field).+.stored().drain_touched() {
-                        rows.push(Row { key: key(RowKey::$table, &k), value: row.map(encode) });
+                        rows.push(Row { key: key($table, &k), value: row.map(encode) });
                     }
                 }
             };
@@ -374,7 +228,7 @@ impl Kitchen {
     /// Like `drain_rows`, but encodes nothing.
     pub(crate) fn forget_touched_rows(&mut self) {
         macro_rules! forget {
-            ($table:ident, $($field:ident).+) => {
+            ($table:literal, $($field:ident).+) => {
                 self.$($field).+.stored().forget_touched();
             };
         }
@@ -385,8 +239,8 @@ impl Kitchen {
     pub fn rows(&self) -> Vec<(Vec<u8>, Vec<u8>)> {
         let mut rows = vec![(meta_key(), encode(&self.meta()))];
         macro_rules! list {
-            ($table:ident, $($field:ident).+) => {
-                rows.extend(self.$($field).+.iter().map(|(k, row)| (key(RowKey::$table, k), encode(row))));
+            ($table:literal, $($field:ident).+) => {
+                rows.extend(self.$($field).+.iter().map(|(k, row)| (key($table, k), encode(row))));
             };
         }
         each_table!(list);
@@ -407,21 +261,22 @@ impl Kitchen {
     }
 
     fn load_row(&mut self, row_key: &[u8], value: &[u8]) -> Result<(), String> {
-        let (first, rest) = row_key.split_first().ok_or("its key is empty")?;
-        let table = RowKey::ALL.into_iter().find(|t| t.byte() == *first).ok_or("no table has this key")?;
+        let (&table, rest) = row_key.split_first().ok_or("its key is empty")?;
+        if table == META {
+            self.load_meta(&decode(value)?);
+            return Ok(());
+        }
         macro_rules! load {
-            ($table:ident, $($field:ident).+) => {
-                if table == RowKey::$table {
+            ($table:literal, $($field:ident).+) => {
+                if table == $table {
                     let k = from_message_pack(rest).map_err(|e| e.to_string())?;
                     self.$($field).+.stored().load(k, decode(value)?);
+                    return Ok(());
                 }
             };
         }
-        if table == RowKey::Meta {
-            self.load_meta(&decode(value)?);
-        }
         each_table!(load);
-        Ok(())
+        Err("no table has this key".to_owned())
     }
 
     /// Rebuilds the derived indexes.
@@ -431,5 +286,19 @@ impl Kitchen {
         for pizza in self.pizzas.keys().copied().collect::<Vec<_>>() {
             orders::index_pizza(self, pizza);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn each_kind_of_row_has_its_own_byte() {
+        let mut bytes = std::collections::BTreeSet::from([super::META]);
+        macro_rules! claim {
+            ($table:literal, $($field:ident).+) => {
+                assert!(bytes.insert($table), "two tables use {}", char::from($table));
+            };
+        }
+        each_table!(claim);
     }
 }
