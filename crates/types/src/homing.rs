@@ -6,8 +6,8 @@ use crate::{Job, PizzaId, TaskId};
 pub const HOME: &str = "home";
 
 impl TaskId {
-    /// The task of leaving the place in which a robot has stopped. No order has the number 0. The job is `Discard`, because only the
-    /// attempts at that job are numbered and kept open without a pizza.
+    /// The task of leaving the place in which a robot has stopped. No order has the number 0. The job has no meaning, so
+    /// ask `is_home` before you read it.
     pub const HOME: Self = Self { pizza: PizzaId { order: 0, item: 0, generation: 0 }, job: Job::Discard };
 
     pub fn is_home(self) -> bool {

@@ -5,6 +5,7 @@
 use std::borrow::Cow;
 
 use crate::device::LaneState;
+use crate::work::Purpose;
 use crate::{AttemptId, Conveyor, Device, Job, Kitchen, Lane, Millis, Pizza, Place, Recipe};
 
 /// Reason why a pizza can't be put on a belt yet.
@@ -78,7 +79,7 @@ pub(crate) fn is_reachable(kitchen: &Kitchen, slot: &Place, reach_ms: Millis) ->
     };
     let falls_at = |lane: &LaneState| lane.ride.map_or(0, |ride| ride.falls_at);
     let is_ahead = |n: Lane, lane: &LaneState| is_occupied(kitchen, oven, n) && falls_at(lane) < falls_at(own);
-    let uses_exit = |id: &AttemptId| matches!(id.task.job, Job::Unload | Job::Discard);
+    let uses_exit = |id: &AttemptId| Purpose::of(id.task).empties_slot();
     !list_row(oven, oven.facts.layout.find_row(slot.lane))
         .any(|(n, lane)| is_ahead(*n, lane) || lane.busy.iter().any(uses_exit))
 }

@@ -7,6 +7,7 @@ use crate::access::{TOKENS_MAX, is_display_name};
 use crate::attempt::AttemptState;
 use crate::pizza::{Custody, PizzaState, Place};
 use crate::report::{Job, TaskId};
+use crate::work::Purpose;
 use crate::{Kitchen, PizzaId, devices, schedule, work};
 
 /// An invariant. The error describes the violation.
@@ -95,7 +96,7 @@ fn one_attempt_per_step(k: &Kitchen) -> Result<(), String> {
     let mut seen: BTreeSet<TaskId> = BTreeSet::new();
     for attempt in k.attempts.values() {
         let fenced = !k.pizzas.contains(&attempt.id.task.pizza);
-        let harmless = matches!(attempt.id.task.job, Job::Discard);
+        let harmless = !Purpose::of(attempt.id.task).needs_pizza();
         if !fenced && !harmless && !seen.insert(attempt.id.task) {
             return Err(format!("{} has two open attempts", attempt.id.task));
         }
@@ -263,7 +264,7 @@ fn outbox_is_live(k: &Kitchen) -> Result<(), String> {
         if attempt.state == AttemptState::Unknown || attempt.cancel.is_some() {
             return Err(format!("{} would still start {}, which is {:?}", instruction.id, attempt.id, attempt.state));
         }
-        if task.attempt.task.job != Job::Discard && !k.pizzas.contains(&task.attempt.task.pizza) {
+        if Purpose::of(task.attempt.task).needs_pizza() && !k.pizzas.contains(&task.attempt.task.pizza) {
             return Err(format!("{} is for {}, which was discarded", instruction.id, task.attempt.task.pizza));
         }
     }

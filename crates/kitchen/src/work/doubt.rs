@@ -15,6 +15,7 @@ use crate::attempt::{Attempt, AttemptState, Outcome};
 use crate::ids::{DeviceId, InstructionId, Millis};
 use crate::pizza::{DiscardReason, PizzaState};
 use crate::report::{AttemptId, Job};
+use crate::work::Purpose;
 use crate::{Event, Kitchen, Pizza, orders};
 
 /// Marks the device's attempts as UNKNOWN. If no lease has ever listed an attempt, that attempt can't have started, so it is ended
@@ -71,8 +72,10 @@ fn mark_attempt_unknown(kitchen: &mut Kitchen, id: AttemptId, last_named: Option
 fn proof_by_time(kitchen: &Kitchen, attempt: &Attempt, named_at: Millis) -> Option<Millis> {
     // A device that is starting up has restarted its adapter, and so has lost its watchdog timer. In that case, elapsed time does not
     // prove that the robot's arm has left the oven.
-    let reaches_into_oven = matches!(attempt.id.task.job, Job::Load | Job::Unload | Job::Discard)
-        || (kitchen.rules().tracks_stopped_robots() && attempt.touches.len() > 1);
+    let reaches_into_oven = match Purpose::of(attempt.id.task) {
+        Purpose::Step(Job::Load | Job::Unload) | Purpose::Discard | Purpose::Home => true,
+        Purpose::Step(_) => kitchen.rules().tracks_stopped_robots() && attempt.touches.len() > 1,
+    };
     if reaches_into_oven && kitchen.devices.get(&attempt.device).is_some_and(|d| d.starts_up) {
         return None;
     }

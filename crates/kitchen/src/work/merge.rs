@@ -6,7 +6,8 @@ use crate::ids::{DeviceId, InstructionId};
 use crate::message::{DeviceFault, DeviceReason};
 use crate::outbox::Op;
 use crate::pizza::Place;
-use crate::report::{AttemptId, CommandResult, Job, Report, TaskReport, TaskState};
+use crate::report::{AttemptId, CommandResult, Report, TaskReport, TaskState};
+use crate::work::Purpose;
 use crate::{Kitchen, Question, devices, journal, people};
 
 pub(crate) fn merge_tasks(kitchen: &mut Kitchen, id: &DeviceId, tasks: &[TaskReport]) {
@@ -31,7 +32,7 @@ fn merge_task(kitchen: &mut Kitchen, id: &DeviceId, task: &TaskReport) {
     crate::devices::note_complaint(kitchen, id, task);
     let Some(attempt) = kitchen.attempts.get(&task.attempt) else { return };
     let (state, started) = (attempt.state, attempt.started_at.is_some());
-    let fenced = !kitchen.pizzas.contains(&task.attempt.task.pizza) && task.attempt.task.job != Job::Discard;
+    let fenced = !kitchen.pizzas.contains(&task.attempt.task.pizza) && Purpose::of(task.attempt.task).needs_pizza();
     let code = task.code.clone();
     if (task.temp_dc.is_some() || task.photo.is_some())
         && let Some(attempt) = kitchen.attempts.get_mut(&task.attempt)

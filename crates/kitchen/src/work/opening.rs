@@ -6,6 +6,7 @@ use crate::ids::{DeviceId, InstructionId, Millis, PizzaId};
 use crate::outbox::{After, Instruction, Op, Params, Task};
 use crate::pizza::Place;
 use crate::report::{AttemptId, Job, TaskId};
+use crate::work::Purpose;
 use crate::{Action, Kitchen, devices, menu};
 
 /// Parameters of an attempt that is about to be opened.
@@ -37,11 +38,11 @@ pub(crate) fn build_start(kitchen: &Kitchen, job: Job, touches: Vec<Place>, para
 /// Opens an attempt: occupies its lanes and puts its instruction into the outbox.
 pub(crate) fn open_attempt(kitchen: &mut Kitchen, pizza: PizzaId, start: Start) -> AttemptId {
     devices::note_use(kitchen, &start.device);
-    let number = next_number(kitchen, pizza, start.job);
-    let id = AttemptId { task: TaskId { pizza, job: start.job }, number };
-    let max_ms = start.has_watchdog.then(|| match id.task.is_home() {
-        true => super::stopped::homing::find_limit_ms(kitchen, &start.device, start.params.ms),
-        false => watchdog_ms(kitchen, &start.device, start.job.action(), start.params.ms),
+    let task = TaskId { pizza, job: start.job };
+    let id = AttemptId { task, number: next_number(kitchen, task) };
+    let max_ms = start.has_watchdog.then(|| match Purpose::of(task) {
+        Purpose::Home => super::stopped::homing::find_limit_ms(kitchen, &start.device, start.params.ms),
+        Purpose::Step(_) | Purpose::Discard => watchdog_ms(kitchen, &start.device, start.job.action(), start.params.ms),
     });
     let params = Params { details: menu::find_details(kitchen, pizza, start.job.action()), ..start.params.clone() };
     let task = Task {
@@ -93,12 +94,15 @@ pub(crate) fn watchdog_ms(kitchen: &Kitchen, device: &DeviceId, action: Action, 
     }
 }
 
-fn next_number(kitchen: &mut Kitchen, pizza: PizzaId, job: Job) -> u32 {
-    if job == Job::Discard {
-        kitchen.attempts.discards += 1;
-        return kitchen.attempts.discards;
+/// The tasks that need no pizza in the state share one counter.
+fn next_number(kitchen: &mut Kitchen, task: TaskId) -> u32 {
+    match Purpose::of(task) {
+        Purpose::Step(job) => kitchen.pizzas.count_attempt(task.pizza, job).expect("a step's pizza is in the state"),
+        Purpose::Discard | Purpose::Home => {
+            kitchen.attempts.discards += 1;
+            kitchen.attempts.discards
+        }
     }
-    kitchen.pizzas.count_attempt(pizza, job).expect("attempts are opened only for pizzas in the state")
 }
 
 /// Queues an instruction in the outbox, tagged with the device's current boot ID.

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::device::Recovery;
 use crate::message::Ending;
 use crate::table::{Table, owns_rows};
+use crate::work::Purpose;
 use crate::{
     Action, Device, Job, Kitchen, Life, Millis, Mode, Pizza, PizzaId, Place, Question, Standing, devices, people,
     schedule,
@@ -136,7 +137,7 @@ fn ask_when_due(kitchen: &mut Kitchen, slot: Place, removal: Removal) {
 /// Returns true if a working robot has been told to take something out of the slot.
 fn is_robot_sent(kitchen: &Kitchen, slot: &Place) -> bool {
     let attempts = kitchen.devices.lane(slot).into_iter().flat_map(|lane| &lane.busy);
-    let mut exits = attempts.filter(|id| matches!(id.task.job, Job::Unload | Job::Discard));
+    let mut exits = attempts.filter(|id| Purpose::of(id.task).empties_slot());
     exits.any(|id| {
         let attempt =
             kitchen.attempts.get(id).filter(|attempt| attempt.cancel.is_none() || attempt.started_at.is_some());

@@ -2,7 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Attempt, Content, Job, Kitchen, Outcome, PizzaId, Place};
+use crate::work::Purpose;
+use crate::{Attempt, Content, Kitchen, Outcome, PizzaId, Place};
 
 /// A robot that reports success twice, while a sensor still sees the pizza, will not do better.
 const SUCCESSES_MAX: u8 = 2;
@@ -20,7 +21,7 @@ pub struct DiscardTries {
 
 pub(crate) fn count_discard(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
     let pizza = attempt.id.task.pizza;
-    let is_counted = kitchen.rules().limits_discards() && attempt.id.task.job == Job::Discard;
+    let is_counted = kitchen.rules().limits_discards() && Purpose::of(attempt.id.task) == Purpose::Discard;
     let Some(place) = attempt.touches.last().filter(|place| is_counted && kitchen.devices.holds(place, pizza)) else {
         return;
     };

@@ -1,13 +1,14 @@
 //! Keeps a device's own words about a failure, so that an alarm can quote them. Since rules version 10.
 
-use crate::{DeviceId, Job, Kitchen, TaskReport, TaskState};
+use crate::work::Purpose;
+use crate::{DeviceId, Kitchen, TaskReport, TaskState};
 
 /// An alarm is read at a glance, and the journal has the longer text.
 const COMPLAINT_CHARS_MAX: usize = 80;
 
 /// Going home and throwing a pizza away belong to the recovery from a failure, so they don't end its complaint.
 pub(crate) fn note_complaint(kitchen: &mut Kitchen, id: &DeviceId, task: &TaskReport) {
-    let is_recovery = task.attempt.task.is_home() || task.attempt.task.job == Job::Discard;
+    let is_recovery = matches!(Purpose::of(task.attempt.task), Purpose::Home | Purpose::Discard);
     let complaint: String = match task.state {
         _ if !kitchen.rules().keeps_complaints() => return,
         TaskState::Failed => {

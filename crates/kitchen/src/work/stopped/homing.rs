@@ -11,8 +11,8 @@ use crate::device::Recovery;
 use crate::message::Ending;
 use crate::work::{HELD_TOO_LONG, disputes, opening, outcome};
 use crate::{
-    Action, Attempt, AttemptState, Condition, Device, DeviceId, Incident, Job, Kitchen, Life, Millis, Mode, Op,
-    Outcome, Params, Place, Question, TaskId, devices, people, schedule,
+    Action, Attempt, AttemptState, Condition, Device, DeviceId, Incident, Kitchen, Life, Millis, Mode, Op, Outcome,
+    Params, Place, Question, TaskId, devices, people, schedule,
 };
 
 /// Number of times that a robot is sent home from one stop, if it refuses, restarts or falls silent each time.
@@ -135,7 +135,7 @@ fn send_home(kitchen: &mut Kitchen, gripper: &Place, obstruction: &Obstruction) 
         shelf: was_shelving.then(|| place.clone()),
         ..Params::default()
     };
-    let start = opening::build_start(kitchen, Job::Discard, vec![gripper.clone()], params);
+    let start = opening::build_start(kitchen, TaskId::HOME.job, vec![gripper.clone()], params);
     opening::open_attempt(kitchen, TaskId::HOME.pizza, start);
 }
 
