@@ -8,6 +8,7 @@
 /// The aliases in [`crate::fields`] have a different meaning on each side. The server must import all other names that the types use.
 ///
 /// A client's type can't gain a field after its release. The server passes later fields of the first struct as the arguments of `$name`.
+/// [`crate::orders`] does the same after `@complete`, and gets a client's types that may gain fields.
 macro_rules! declare {
     ($name:ident, $derive:meta; $(#[$($meta:tt)*])* pub struct $first:ident { $($fields:tt)* } $($item:item)*) => {
         declare!(@open ($) $name, $derive; [$(#[$($meta)*])* pub struct $first] { $($fields)* } $($item)*);
@@ -19,6 +20,10 @@ macro_rules! declare {
         #[doc(hidden)]
         #[macro_export]
         macro_rules! $name {
+            (@complete [$d($d attribute:tt)*] $d($d later:tt)*) => {
+                $d($d attribute)* #[$derive] #[non_exhaustive] $($head)* { $($fields)* $d($d later)* }
+                $(#[$derive] #[non_exhaustive] $item)*
+            };
             ($d($d later:tt)*) => {
                 #[allow(unused_imports, reason = "not every type uses an alias")]
                 use $crate::fields::server::*;

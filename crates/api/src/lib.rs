@@ -8,17 +8,20 @@
 mod declare;
 
 pub mod allergy;
+#[macro_use]
 pub mod backend;
 mod field_error;
 pub mod fields;
 pub mod hours;
 mod items;
 pub mod json;
+#[macro_use]
 pub mod kitchen;
 pub mod languages;
 pub mod menu;
 pub mod menu_reading;
 mod message;
+pub mod orders;
 mod timestamp;
 mod wall;
 pub mod webhook;

@@ -1,11 +1,14 @@
 //! Checks the types for clients against the golden OpenAPI documents, with sample responses that are built from their schemas.
 
+use std::collections::BTreeSet;
+
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
+use utoipa::PartialSchema;
 
 use brigade_api::kitchen::*;
-use brigade_api::{Items, backend, webhook};
+use brigade_api::{Items, backend, orders, webhook};
 
 const KITCHEN: &str = "openapi.json";
 const BACKEND: &str = "backend_openapi.json";
@@ -157,7 +160,7 @@ fn read_all_samples(content: Content) -> Vec<(Value, Value)> {
     [kitchen, read_samples(BACKEND, BACKEND_ONLY, content)].concat()
 }
 
-/// Removes the fields that the released types lack, because those types can't gain one. Clients read them from the JSON.
+/// Removes the fields that the released types lack, because those types can't gain one. Clients use the types in `orders`, or read the JSON.
 fn remove_later_fields(value: Value) -> Value {
     const LATER: [&str; 15] = [
         "allergy",
@@ -195,6 +198,41 @@ fn complete_response_keeps_every_field() {
     for (sample, kept) in read_all_samples(Content::Complete) {
         assert_eq!(remove_later_fields(kept), remove_later_fields(sample));
     }
+}
+
+#[test]
+fn complete_order_types_keep_every_field_of_a_response() {
+    let kitchen: Response = ("OrderPage", convert::<orders::kitchen::OrderPage>);
+    let backend: Response = ("OrderPage", convert::<orders::backend::OrderPage>);
+    for (file, response) in [(KITCHEN, kitchen), (BACKEND, backend)] {
+        let (sample, kept) = read_samples(file, &[response], Content::Complete).remove(0);
+        assert_eq!(kept, sample, "add the field to crates/api/src/orders");
+        read_samples(file, &[response], Content::Required);
+        read_samples(file, &[response], Content::Extended);
+    }
+}
+
+#[test]
+fn complete_order_types_have_every_field_of_a_request() {
+    let list_fields = |schema: &Value| schema["properties"].as_object().unwrap().keys().cloned().collect::<Vec<_>>();
+    for (name, own) in [("NewOrderBody", orders::NewOrderBody::schema()), ("EditBody", orders::EditBody::schema())] {
+        let documented = [KITCHEN, BACKEND]
+            .map(|file| list_fields(&Sampler::new(file, Content::Complete).document["components"]["schemas"][name]));
+        let own = list_fields(&serde_json::to_value(own).unwrap());
+        assert_eq!(
+            BTreeSet::from_iter(own),
+            BTreeSet::from_iter(documented.concat()),
+            "{name} in crates/api/src/orders"
+        );
+    }
+}
+
+#[test]
+fn complete_order_sends_its_allergy_and_no_empty_field() {
+    let mut order = orders::NewOrderBody::default();
+    order.avoid_allergens.push("nuts".to_owned());
+    assert_eq!(json!(order), json!({ "items": [], "priority": 0, "avoid_allergens": ["nuts"] }));
+    assert_eq!(json!(orders::EditBody::default()), json!({}));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Orders and quotes.
+//! Orders and quotes. [`crate::orders::backend`] has the orders with all fields, such as the allergy.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -14,9 +14,11 @@ pub mod incident;
 pub mod log;
 pub mod membership;
 pub mod menu;
+#[macro_use]
 pub mod order;
 pub mod photo;
 pub mod pizza;
+#[macro_use]
 pub mod placing;
 pub mod production;
 pub mod quote;

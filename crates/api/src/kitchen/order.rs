@@ -1,4 +1,4 @@
-//! Orders.
+//! Orders. [`crate::orders::kitchen`] has the same types with all fields, such as the allergy.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

@@ -1,4 +1,4 @@
-//! Requests that place or change an order.
+//! Requests that place or change an order. [`crate::orders`] has the same requests with all fields, such as an allergy.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
