@@ -15,7 +15,7 @@ use super::sim::{self, FaultHandle, Faults, Machine, MachineOptions, Place, Reco
 use brigade_device::runtime::{Options, Runtime};
 use brigade_history::DeviceFact;
 use brigade_net::tls::Dialer;
-use brigade_protocol::{DeviceId, Id, Lane, Millis};
+use brigade_protocol::{DeviceId, Id, Lane};
 
 /// A running line. Dropping it powers off all devices.
 pub struct LineHandle {

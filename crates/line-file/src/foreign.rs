@@ -1,5 +1,7 @@
 //! The messages with which a device that is not simulated reports its motions to a simulated kitchen.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use brigade_protocol::{Id, Lane};
@@ -51,4 +53,22 @@ pub struct ForeignFact {
     /// Epoch of the instruction, included in the recorded event.
     #[serde(default)]
     pub epoch: Option<u64>,
+}
+
+impl ForeignFact {
+    /// Applies this action to a simulated world, which records it.
+    pub fn apply_to(&self, world: &impl Mirror) {
+        world.mirror(self);
+    }
+}
+
+/// A simulated world that repeats the motions of devices that are not simulated.
+pub trait Mirror {
+    fn mirror(&self, fact: &ForeignFact);
+}
+
+impl<M: Mirror> Mirror for Arc<M> {
+    fn mirror(&self, fact: &ForeignFact) {
+        M::mirror(self, fact);
+    }
 }

@@ -11,5 +11,5 @@ mod layout;
 pub use config::{DeviceLine, Error, Line};
 pub use facts::{declare_home, facts_of};
 pub use faults::Faults;
-pub use foreign::{ForeignAction, ForeignFact};
+pub use foreign::{ForeignAction, ForeignFact, Mirror};
 pub use layout::READY_MADE;

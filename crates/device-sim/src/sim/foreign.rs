@@ -8,12 +8,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
 use super::world::{Place, World};
 use brigade_history::DeviceFact;
-use brigade_line_file::{ForeignAction, ForeignFact};
+use brigade_line_file::{ForeignAction, ForeignFact, Mirror};
 use brigade_mqtt::{Client, Event, Options, Publication, Qos};
 use brigade_net::tls::Dialer;
 use brigade_protocol::{Id, Lane};
@@ -21,62 +20,62 @@ use brigade_protocol::{Id, Lane};
 /// Delay between connection attempts.
 const BACK_OFF: Duration = Duration::from_millis(500);
 
-impl ForeignFact {
-    /// Applies this action to the simulated world and records it. If the action is physically impossible, records a `failed` event.
-    pub fn apply_to(&self, world: &World) {
-        let gripper = Place::new(self.device.clone(), self.lane);
-        let slot = self.oven.clone().map(|oven| Place::new(oven, self.slot.unwrap_or(0)));
+impl Mirror for World {
+    /// If the action is physically impossible, records a `failed` event.
+    fn mirror(&self, fact: &ForeignFact) {
+        let gripper = Place::new(fact.device.clone(), fact.lane);
+        let slot = fact.oven.clone().map(|oven| Place::new(oven, fact.slot.unwrap_or(0)));
         let mut gone = None;
-        let event = match (self.ev, slot) {
+        let event = match (fact.ev, slot) {
             (ForeignAction::Started, _) => {
-                if let Some(pizza) = self.pizza.clone().filter(|_| self.is_prep()) {
-                    let _ = world.make(gripper, pizza);
+                if let Some(pizza) = fact.pizza.clone().filter(|_| is_prep(fact)) {
+                    let _ = self.make(gripper, pizza);
                 }
                 "started"
             }
             (ForeignAction::Finished, _) => "finished",
             (ForeignAction::Rejected, _) => "rejected",
-            (ForeignAction::Placed, Some(slot)) => self.place(world, &gripper, slot),
-            (ForeignAction::Picked, Some(slot)) => world.carry(&slot, gripper).map_or("failed", |_| "picked"),
-            (ForeignAction::Packed, _) => world.take_away(&gripper).map_or("failed", |_| "packed"),
+            (ForeignAction::Placed, Some(slot)) => place(fact, self, &gripper, slot),
+            (ForeignAction::Picked, Some(slot)) => self.carry(&slot, gripper).map_or("failed", |_| "picked"),
+            (ForeignAction::Packed, _) => self.take_away(&gripper).map_or("failed", |_| "packed"),
             (ForeignAction::Discarded, slot) => {
-                gone = world.take_within_reach(&slot.unwrap_or(gripper)).map(|pizza| pizza.to_string());
+                gone = self.take_within_reach(&slot.unwrap_or(gripper)).map(|pizza| pizza.to_string());
                 "discarded"
             }
             (ForeignAction::Failed, _) | (ForeignAction::Placed | ForeignAction::Picked, None) => "failed",
         };
-        let fact = self.fact(event);
+        let recorded = describe(fact, event);
         // A robot that empties a slot or gripper may not know which pizza was in it. Use the pizza ID from the simulated world if there is
         // one.
-        let pizza = gone.or_else(|| fact.pizza.clone());
-        world.record().write(DeviceFact { pizza, ..fact });
+        let pizza = gone.or_else(|| recorded.pizza.clone());
+        self.record().write(DeviceFact { pizza, ..recorded });
     }
+}
 
-    fn is_prep(&self) -> bool {
-        self.act.as_ref().is_some_and(|act| act.as_str() == "prep")
-    }
+fn is_prep(fact: &ForeignFact) -> bool {
+    fact.act.as_ref().is_some_and(|act| act.as_str() == "prep")
+}
 
-    fn place(&self, world: &World, gripper: &Place, slot: Place) -> &'static str {
-        let carried = match (world.pizza_at(gripper), self.pizza.clone()) {
-            (Some(_), _) => world.carry(gripper, slot).map(drop),
-            (None, Some(pizza)) => world.put(slot, pizza),
-            (None, None) => return "failed",
-        };
-        carried.map_or("failed", |()| "placed")
-    }
+fn place(fact: &ForeignFact, world: &World, gripper: &Place, slot: Place) -> &'static str {
+    let carried = match (world.pizza_at(gripper), fact.pizza.clone()) {
+        (Some(_), _) => world.carry(gripper, slot).map(drop),
+        (None, Some(pizza)) => world.put(slot, pizza),
+        (None, None) => return "failed",
+    };
+    carried.map_or("failed", |()| "placed")
+}
 
-    fn fact(&self, event: &str) -> DeviceFact {
-        let text = |id: &Option<Id>| id.as_ref().map(Id::to_string);
-        DeviceFact {
-            pizza: text(&self.pizza),
-            task: text(&self.task),
-            op: text(&self.act),
-            att: self.att,
-            epoch: self.epoch,
-            oven: text(&self.oven),
-            slot: self.slot,
-            ..DeviceFact::new(&self.device, event)
-        }
+fn describe(fact: &ForeignFact, event: &str) -> DeviceFact {
+    let text = |id: &Option<Id>| id.as_ref().map(Id::to_string);
+    DeviceFact {
+        pizza: text(&fact.pizza),
+        task: text(&fact.task),
+        op: text(&fact.act),
+        att: fact.att,
+        epoch: fact.epoch,
+        oven: text(&fact.oven),
+        slot: fact.slot,
+        ..DeviceFact::new(&fact.device, event)
     }
 }
 
