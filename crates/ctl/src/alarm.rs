@@ -31,7 +31,7 @@ pub async fn raise(session: &Session) {
 
 /// Fetches one replica's headline (its status summary). Returns None if the replica does not respond, or if its release does not support
 /// headlines.
-pub async fn read_headline(client: &Client, url: &str) -> Option<Headline> {
+pub(crate) async fn read_headline(client: &Client, url: &str) -> Option<Headline> {
     serde_json::from_str(&client.read(url, "/v1/headline", TIMEOUT).await.ok()?).ok()
 }
 

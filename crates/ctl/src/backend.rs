@@ -28,7 +28,7 @@ pub enum Backend {
     },
 }
 
-pub(super) async fn run(session: &Session, backend: Backend, out: Out<'_>) -> Result<(), Failure> {
+pub async fn run(session: &Session, backend: Backend, out: Out<'_>) -> Result<(), Failure> {
     let answer = match backend {
         Backend::Show => session.client.get(PATH).await?,
         Backend::Connect { code } => session.client.send(Method::POST, PATH, json!(ConnectBody { code })).await?,

@@ -175,7 +175,7 @@ async fn ask_leader(session: &Session, view: &ClusterView) -> Option<Value> {
     (parse::<ClusterView>(&answer).ok()?.cluster == view.cluster).then_some(answer)
 }
 
-pub fn find_leader(cluster: &ClusterView) -> Option<&MemberView> {
+pub(crate) fn find_leader(cluster: &ClusterView) -> Option<&MemberView> {
     cluster.members.iter().find(|member| Some(member.node) == cluster.leader)
 }
 

@@ -54,7 +54,7 @@ async fn send(session: &Session, path: &str, zone: Zone, overrides: Vec<String>,
 }
 
 /// Returns a warning line if a person has put this device or kitchen on hold.
-pub fn warn_if_held(holds: &[HoldView]) -> &'static str {
+pub(crate) fn warn_if_held(holds: &[HoldView]) -> &'static str {
     if holds.is_empty() { "" } else { "This is not lock-out/tag-out. The emergency stop is hard-wired.\n" }
 }
 
@@ -64,7 +64,7 @@ pub fn describe(hold: &HoldView) -> String {
 }
 
 /// Formats the zones that are on hold, each with its owners.
-pub fn describe_zones(kitchen: &KitchenView) -> String {
+pub(crate) fn describe_zones(kitchen: &KitchenView) -> String {
     let describe_zone = |zone: &String| {
         let name = if zone.is_empty() { "the whole kitchen".to_owned() } else { text(zone) };
         let owners: Vec<String> =

@@ -41,7 +41,7 @@ pub enum Imports {
     },
 }
 
-pub(super) async fn run(session: &Session, action: Imports, out: Out<'_>) -> Result<(), Failure> {
+pub async fn run(session: &Session, action: Imports, out: Out<'_>) -> Result<(), Failure> {
     let (client, path) = (&session.client, |id: &str| format!("{PATH}/{}", escape(id)));
     match action {
         Imports::List => {

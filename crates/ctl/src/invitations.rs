@@ -132,7 +132,7 @@ impl Limits {
     }
 }
 
-pub(super) async fn run(session: &Session, invitations: Invitations, out: Out<'_>) -> Result<(), Failure> {
+pub async fn run(session: &Session, invitations: Invitations, out: Out<'_>) -> Result<(), Failure> {
     match invitations {
         Invitations::List => session.print(out, &session.client.get("/v1/invitations").await?, list),
         Invitations::Revoke { id } => {

@@ -30,7 +30,7 @@ pub struct Label {
     out: Option<PathBuf>,
 }
 
-pub(super) async fn run(session: &Session, label: Label, out: Out<'_>) -> Result<(), Failure> {
+pub async fn run(session: &Session, label: Label, out: Out<'_>) -> Result<(), Failure> {
     let (pizza, format) = (escape(&label.pizza), label.format);
     let choices = [("size", label.size), ("dpi", label.dpi), ("language", label.language)];
     let query: String =

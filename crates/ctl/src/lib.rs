@@ -11,7 +11,7 @@
 #[macro_use(eprintln)]
 extern crate brigade_net;
 
-mod alarm;
+pub mod alarm;
 mod allergies;
 pub mod audit;
 pub mod backend;

@@ -382,7 +382,7 @@ pub fn path(id: &str) -> String {
 }
 
 /// Escapes text as one segment of a URL path, so that a typo can't select another route.
-pub fn escape(text: &str) -> String {
+pub(crate) fn escape(text: &str) -> String {
     // Earlier releases allowed `.` and `..` as IDs, but URL parsers remove these segments from paths, even if they are percent-encoded.
     // Such an ID is therefore prefixed with `~`.
     if brigade_kitchen::ids::is_dot_segment(text) {

@@ -74,7 +74,7 @@ impl Role {
     }
 }
 
-pub(super) async fn run(session: &Session, tokens: Tokens, out: Out<'_>) -> Result<(), Failure> {
+pub async fn run(session: &Session, tokens: Tokens, out: Out<'_>) -> Result<(), Failure> {
     match tokens {
         Tokens::List => {
             let answer = session.client.get("/v1/tokens").await?;

@@ -84,7 +84,7 @@ pub struct Deliveries {
     before: Option<u64>,
 }
 
-pub(super) async fn run(session: &Session, action: Webhooks, out: Out<'_>) -> Result<(), Failure> {
+pub async fn run(session: &Session, action: Webhooks, out: Out<'_>) -> Result<(), Failure> {
     let (client, path) = (&session.client, |id: &str| format!("/v1/webhooks/{}", escape(id)));
     match action {
         Webhooks::List => {

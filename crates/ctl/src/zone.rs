@@ -17,7 +17,7 @@ struct Shown {
 }
 
 /// Runs a command. Returns its result, and a note if it has printed times that this machine's clock shows differently.
-pub(super) async fn follow_kitchen<T>(command: impl Future<Output = T>) -> (T, Option<String>) {
+pub async fn follow_kitchen<T>(command: impl Future<Output = T>) -> (T, Option<String>) {
     SHOWN.scope(RefCell::default(), async { (command.await, SHOWN.with(|shown| describe(&shown.borrow()))) }).await
 }
 

@@ -11,7 +11,7 @@ use brigade_controller::config::Config;
 use brigade_controller::node;
 use brigade_controller::node::backups::file_name;
 use brigade_ctl::table::{pairs, table};
-use brigade_ctl::time::{self, format_wall};
+use brigade_ctl::time::{format_wall, time};
 use brigade_ctl::{Failure, Out, Session, text};
 use brigade_kitchen::Token;
 use brigade_net::clock::wall_ms;

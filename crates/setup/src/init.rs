@@ -94,7 +94,7 @@ struct Written {
 }
 
 /// Does all that `init --restore` does before it starts the node, in `dir`. Returns the data directory.
-pub fn rehearse_restore(kitchen: &str, backup: &Path, dir: &Path) -> Result<PathBuf> {
+pub(crate) fn rehearse_restore(kitchen: &str, backup: &Path, dir: &Path) -> Result<PathBuf> {
     #[derive(clap::Parser)]
     struct Line {
         #[command(flatten)]

@@ -41,7 +41,7 @@ pub struct Report {
     no_replay: bool,
 }
 
-pub(super) async fn run(session: &Session, report: Report, out: Out<'_>) -> Result<(), Failure> {
+pub async fn run(session: &Session, report: Report, out: Out<'_>) -> Result<(), Failure> {
     let path = report.to_path();
     if report.csv.is_some() {
         return Ok(out.write_all(&session.client.download(&path, || Ok(Vec::new())).await?)?);
@@ -60,7 +60,7 @@ pub(super) async fn run(session: &Session, report: Report, out: Out<'_>) -> Resu
 }
 
 /// Formats a report, and the replay of its day, for the terminal.
-pub(crate) fn describe(report: &KitchenReport, replay: Option<&DayReplay>) -> String {
+pub fn describe(report: &KitchenReport, replay: Option<&DayReplay>) -> String {
     let sentences = report.summary.iter().chain(replay.and_then(|replay| replay.advice.as_ref()));
     let lead: String = sentences.map(|sentence| format!("{}\n", text(&sentence.text))).collect();
     let parts = [lead, sections::describe(report), replay.map(replay::describe).unwrap_or_default()];

@@ -13,11 +13,10 @@ mod restore;
 mod verify;
 
 use std::io::{self, Write};
-use std::path::PathBuf;
 
 use serde::Serialize;
 
-use brigade_kitchen::{NodeId, Rules};
+use brigade_kitchen::Rules;
 
 use super::node::RaftNode;
 use super::snapshot;

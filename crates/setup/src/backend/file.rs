@@ -37,7 +37,7 @@ pub(super) fn check_files(options: Options) -> anyhow::Result<Options> {
 }
 
 /// Checks the values and the files.
-pub(super) fn check_as_start(options: Options) -> anyhow::Result<Options> {
+pub(crate) fn check_as_start(options: Options) -> anyhow::Result<Options> {
     let options = check_files(options)?;
     options.faults().first().map_or(Ok(options), |fault| Err(anyhow::anyhow!("{fault}")))
 }

@@ -12,7 +12,7 @@ use crate::leader::Options;
 const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Endpoints {
+pub(in crate::leader) struct Endpoints {
     brokers: Vec<String>,
     backend: Option<BackendLink>,
 }

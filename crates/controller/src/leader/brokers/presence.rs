@@ -14,7 +14,7 @@ use brigade_protocol::{ClusterId, Leader, cluster, decode};
 const ANNOUNCEMENTS_MAX: usize = 64;
 
 #[derive(Default)]
-pub(super) struct Presence {
+pub(in crate::leader) struct Presence {
     cluster_id: OnceLock<ClusterId>,
     is_claiming: watch::Sender<bool>,
     announcements: Mutex<VecDeque<Announcement>>,
