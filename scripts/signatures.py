@@ -1,7 +1,11 @@
-"""Reads the types of a crate's public items from rustdoc's JSON. cargo-semver-checks compares no types."""
+"""Reads a crate's public items from rustdoc's JSON.
+
+cargo-semver-checks compares no types, and follows no re-export into another crate.
+"""
 
 import json
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -35,7 +39,27 @@ def list_members(item: Item, items: dict[str, Item]) -> list[Item]:
     return [member for member in members if member["visibility"] in ("public", "default")]
 
 
-def walk(path: str, item: Item, items: dict[str, Item]) -> Iterator[tuple[str, Any]]:
+@cache
+def read_crate(file: Path) -> Item:
+    crate: Item = json.loads(file.read_text())
+    own = ((key, entry) for key, entry in crate["paths"].items() if entry["crate_id"] == 0)
+    return crate | {"ids": {(*entry["path"], entry["kind"]): key for key, entry in own}}
+
+
+def find_export(file: Path, key: str) -> tuple[Path, Item] | None:
+    """Returns the item that a `pub use` names, and its crate's file. Returns None outside the workspace."""
+    crate = read_crate(file)
+    if key in crate["index"]:
+        return file, crate["index"][key]
+    entry = crate["paths"].get(key)
+    if not entry or not (file := file.with_stem(entry["path"][0])).exists():
+        return None
+    crate = read_crate(file)
+    own_key = crate["ids"].get((*entry["path"], entry["kind"]))
+    return (file, crate["index"][own_key]) if own_key in crate["index"] else None
+
+
+def walk(path: str, file: Path, item: Item) -> Iterator[tuple[str, Any]]:
     ((kind, inner),) = item["inner"].items()
     if kind == "function":
         yield path, [[value for _, value in inner["sig"]["inputs"]], inner["sig"]["output"]]
@@ -43,16 +67,21 @@ def walk(path: str, item: Item, items: dict[str, Item]) -> Iterator[tuple[str, A
         yield path, inner
     elif kind in ("constant", "assoc_const", "static", "type_alias"):
         yield path, inner["type"]
-    for member in list_members(item, items):
+    else:
+        yield f"{path} ({kind})", None
+    for member in list_members(item, read_crate(file)["index"]):
         export = member["inner"].get("use")
         if not export:
-            yield from walk(f"{path}::{member['name']}", member, items)
-        elif target := items.get(str(export["id"])):
-            yield from walk(path if export["is_glob"] else f"{path}::{export['name']}", target, items)
+            yield from walk(f"{path}::{member['name']}", file, member)
+        elif target := find_export(file, str(export["id"])):
+            yield from walk(path if export["is_glob"] else f"{path}::{export['name']}", *target)
 
 
 def list_signatures(file: Path) -> dict[str, Any]:
-    """Returns the types of each function, field, constant and alias, by each path at which a program can name it."""
-    crate = json.loads(file.read_text())
+    """Returns each path that names an item, with the types of a function, field, constant or alias.
+
+    It follows re-exports into the crates whose files are in the same folder, so a moved item keeps its paths.
+    """
+    crate = read_crate(file)
     root = crate["index"][str(crate["root"])]
-    return {path: simplify(types) for path, types in walk(root["name"], root, crate["index"])}
+    return {path: simplify(types) for path, types in walk(root["name"], file, root)}
