@@ -1,6 +1,7 @@
 //! Brigade: a fault-tolerant control system for kitchens of pizza-cooking robots.
 //!
 //! Start here:
+//! - the order of work for each log entry: `crates/kitchen/src/phases.rs`, `run_phases`
 //! - the states of a pizza: `crates/kitchen/src/orders/pizza.rs`, `advance`
 //! - the place where a decision becomes an MQTT message: `crates/controller/src/leader/instructions/dispatch.rs`, `due`
 //! - the failover path: `crates/controller/src/leader/tenure.rs`, `take_charge` → `serve` → `hand_over`

@@ -27,14 +27,23 @@ const LIBRARIES: &[(&str, &[&str])] = &[
     ("rust_xlsxwriter", &["crates/menu"]),
     ("plotters", &["tools/bench"]),
     ("smoltcp", &["tools/machines"]),
-    ("ratatui", &["."]),
+    ("ratatui", &["crates/ctl"]),
     ("if-addrs", &["crates/net"]),
     ("mdns-sd", &["crates/net"]),
     ("sd-notify", &["crates/net"]),
     ("tracing-appender", &["crates/net"]),
     (
         "flate2",
-        &[".", "crates/api", "crates/backend", "crates/kitchen", "crates/web", "tools/bench", "tools/simulation"],
+        &[
+            ".",
+            "crates/api",
+            "crates/backend",
+            "crates/ctl",
+            "crates/kitchen",
+            "crates/web",
+            "tools/bench",
+            "tools/simulation",
+        ],
     ),
 ];
 
@@ -101,9 +110,68 @@ fn device_library_depends_on_no_database() {
 /// The adapter runs beside a machine, often on a small computer, and learns about the kitchen only through the device protocol.
 #[test]
 fn adapter_builds_without_kitchen_or_database() {
-    let crates = list_crates(&["--edges", "normal,build", "--package", "brigade-adapter"]);
-    let unwanted = ["brigade-kitchen ", "rocksdb ", "openraft ", "sqlx ", "mqtt5 "];
-    assert_eq!(crates.iter().find(|line| unwanted.iter().any(|name| line.starts_with(name))), None);
+    assert_builds_without("brigade-adapter", &["brigade-kitchen", "rocksdb", "openraft", "sqlx", "mqtt5"]);
+}
+
+#[test]
+fn client_builds_without_database() {
+    assert_builds_without("brigade-ctl", &["rocksdb", "openraft", "sqlx"]);
+}
+
+#[test]
+fn product_builds_without_its_simulator() {
+    for name in ["adapter", "tablet", "controller", "backend", "ctl", "setup"] {
+        assert_builds_without(&format!("brigade-{name}"), &["brigade-device-sim"]);
+    }
+}
+
+fn assert_builds_without(package: &str, unwanted: &[&str]) {
+    let crates = list_crates(&["--edges", "normal,build", "--package", package]);
+    let found = crates.iter().find(|line| line.split(' ').next().is_some_and(|name| unwanted.contains(&name)));
+    assert_eq!(found, None, "dependency of {package}");
+}
+
+/// The public items of these crates are frozen. A crate that is added must not join them by accident.
+const RELEASED_CRATES: &[&str] = &[
+    "adapter",
+    "api",
+    "backend",
+    "controller",
+    "device",
+    "device-sim",
+    "history",
+    "kitchen",
+    "menu",
+    "mqtt",
+    "net",
+    "planner",
+    "protocol",
+    "replica",
+    "report",
+    "simulate",
+    "types",
+    "web",
+];
+
+#[test]
+fn new_crates_say_that_they_are_internal() {
+    for (folder, _) in packages() {
+        if folder.strip_prefix("crates/").is_some_and(|name| !RELEASED_CRATES.contains(&name)) {
+            let text = fs::read_to_string(root().join(&folder).join("src/lib.rs")).expect("the crate is a library");
+            assert!(text.contains("This crate is internal"), "{folder}/src/lib.rs must say that it is internal");
+        }
+    }
+}
+
+/// Anything longer than a list of options and the start of a process belongs in a crate.
+#[test]
+fn program_has_one_file_for_each_process() {
+    let mut paths = Vec::new();
+    sources(&root().join("src"), &mut paths);
+    for path in paths {
+        let depth = path.strip_prefix(root()).expect("the file is in the repository").iter().count();
+        assert!(depth <= 3, "{} is a part of a program; move it to a crate", path.display());
+    }
 }
 
 #[test]
@@ -143,7 +211,9 @@ fn controller_modules_use_only_earlier_ones() {
 fn only_dialer_creates_http_clients() {
     let mut paths = Vec::new();
     ["src", "crates", "tests", "benches"].iter().for_each(|dir| sources(&root().join(dir), &mut paths));
-    for path in paths.iter().filter(|path| !path.ends_with("tls/dialer.rs") && !path.ends_with("tests/repository/layers.rs")) {
+    for path in
+        paths.iter().filter(|path| !path.ends_with("tls/dialer.rs") && !path.ends_with("tests/repository/layers.rs"))
+    {
         let text = fs::read_to_string(path).expect("the source file is readable");
         for call in ["reqwest::Client::new(", "reqwest::Client::builder(", "reqwest::get("] {
             assert!(!text.contains(call), "{} contains `{call}…)`; use tls::Dialer instead", path.display());
@@ -184,6 +254,7 @@ fn state_machine_does_not_use_clocks_randomness_or_floats() {
 #[test]
 fn tour_and_crate_docs_refer_to_existing_entry_points() {
     let entry_points = [
+        ("crates/kitchen/src/phases.rs", "fn run_phases"),
         ("crates/kitchen/src/orders/pizza.rs", "pub fn advance"),
         ("crates/controller/src/leader/instructions/dispatch.rs", "pub fn due"),
         ("crates/controller/src/leader/tenure.rs", "pub async fn take_charge"),

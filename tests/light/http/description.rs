@@ -66,7 +66,10 @@ async fn documented_routes_exist_and_reject_other_methods() {
 fn all_routes_are_added_to_openapi_document() {
     let routers = [
         ("crates/controller/src/http/mod.rs", include_str!("../../../crates/controller/src/http/mod.rs")),
-        ("crates/controller/src/http/routes/page.rs", include_str!("../../../crates/controller/src/http/routes/page.rs")),
+        (
+            "crates/controller/src/http/routes/page.rs",
+            include_str!("../../../crates/controller/src/http/routes/page.rs"),
+        ),
     ];
     for (name, text) in routers {
         for undescribed in [".route(", ".route_service(", ".nest("] {
