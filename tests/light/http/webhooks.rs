@@ -1,9 +1,9 @@
 //! Tests the kitchen's webhooks: which targets are allowed, how secrets are handled, and delivery after the leader is killed.
 
-use std::path::Path;
 use std::time::{Duration, Instant};
 
 use brigade::kitchen::webhooks::{Delivery, Secret, SendResult, Webhook};
+use brigade_testkit::cluster::Cluster;
 use brigade_testkit::process;
 use brigade_testkit::receiver;
 use brigade_web::webhook::{Job, Options, Sender, sign_message};
@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use crate::http::ctl::ctl;
 use crate::http::site::Site;
-use process::{PATIENCE, Process, brigade, free_address};
+use process::{PATIENCE, brigade, free_address};
 use receiver::{Receiver, STALL, allow_loopback, list_statuses};
 
 #[test]
@@ -83,24 +83,21 @@ async fn secret_is_shown_once_and_shop_webhook_covers_only_its_own_orders() {
     admin.post("/v1/webhooks/w/redelivery", json!({ "number": 99 })).await.problem(404, "unknown-delivery");
 }
 
-/// Starts three controllers, with environment variables that point to a non-existent proxy. Returns the processes and their API addresses.
-fn start_controllers(dir: &Path) -> ([Process; 3], String) {
-    let (apis, brokers) = ([(); 3].map(|()| free_address()), [(); 3].map(|()| free_address()));
-    let nodes = [1, 2, 3].map(|id| json!({ "id": id, "peer": free_address(), "api": apis[id - 1] }));
-    let start = |id: usize| {
-        let config = json!({
-            "kitchen": "k1", "node": id, "nodes": nodes, "data_dir": dir.join(id.to_string()), "access": { "mode": "open" },
-            "brokers": brokers.clone().map(|broker| format!("mqtt://{broker}")), "embedded_broker": brokers[id - 1],
-            "webhooks": allow_loopback(),
-        });
-        let path = dir.join(format!("{id}.toml"));
-        std::fs::write(&path, toml::to_string(&config).unwrap()).unwrap();
-        let mut command = brigade(&["controller", "--config", path.to_str().unwrap()]);
-        command.envs(["http_proxy", "HTTP_PROXY"].map(|name| (name, "http://127.0.0.1:1")));
-        command.env_remove("no_proxy").env_remove("NO_PROXY");
-        Process::start(command, &dir.join("log"))
-    };
-    ([1, 2, 3].map(start), apis.join(","))
+/// Starts three controllers, with environment variables that point to a non-existent proxy.
+fn start_behind_proxy() -> Cluster {
+    let mut kitchen = Cluster::describe("webhooks", 3);
+    for node in kitchen.nodes.values_mut() {
+        node.embedded_broker = Some(free_address());
+        node.keys.insert("webhooks.allow", r#"["127.0.0.1"]"#.to_owned());
+    }
+    for id in [1, 2, 3] {
+        let mut program = brigade(&[]);
+        program.envs(["http_proxy", "HTTP_PROXY"].map(|name| (name, "http://127.0.0.1:1")));
+        program.env_remove("no_proxy").env_remove("NO_PROXY");
+        kitchen.configure(id);
+        kitchen.node(id).start_with(program);
+    }
+    kitchen
 }
 
 /// Retries a command until its output has a value at `pointer`, and returns that value. Retries are needed because an election can
@@ -117,10 +114,15 @@ async fn insist(apis: &str, command: &str, pointer: &str) -> Value {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_webhook_is_lost_if_leader_is_killed_after_commit() {
-    let (dir, receiver) = (tempfile::tempdir().unwrap(), Receiver::start(STALL).await);
-    let (mut processes, apis) = start_controllers(dir.path());
+#[test]
+fn no_webhook_is_lost_if_leader_is_killed_after_commit() {
+    let mut kitchen = start_behind_proxy();
+    tokio::runtime::Runtime::new().unwrap().block_on(kill_leader_after_commit(&mut kitchen));
+}
+
+async fn kill_leader_after_commit(kitchen: &mut Cluster) {
+    let receiver = Receiver::start(STALL).await;
+    let apis = Vec::from_iter(kitchen.nodes.values().map(|node| node.addresses.api.as_str())).join(",");
     let secret = insist(&apis, &format!("webhooks put w {} --rotate-secret", receiver.url), "/secret").await;
     let orders = ["o1", "o2", "o3"];
     for order in orders {
@@ -130,7 +132,7 @@ async fn no_webhook_is_lost_if_leader_is_killed_after_commit() {
     // Each order now has two webhook messages: the first is in flight, and the second is committed but has never been sent.
     receiver.wait_until(|all| orders.iter().all(|order| list_statuses(all, order) == ["ACCEPTED"])).await;
     let leader = insist(&apis, "cluster status", "/leader").await.as_u64().unwrap();
-    processes[leader as usize - 1].kill();
+    kitchen.kill(leader);
 
     receiver.respond_with(204);
     insist(&apis, "webhooks deliveries w --state delivered", "/items/5").await;
