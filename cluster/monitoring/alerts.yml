@@ -123,7 +123,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: 'Prometheus knows no node of {{ or $labels.kitchen "any kitchen" }}'
-          action: "Check that the kitchen runs, and that Prometheus can resolve its name. See docs/operate/monitoring.md"
+          action: "Check that the kitchen runs, and that Prometheus can resolve its name. See docs/operate/alerts.md"
       - alert: BrigadeReplicaLags
         expr: max by (kitchen, node) (brigade_raft_lag_entries) > 2000
         for: 1m

@@ -122,7 +122,7 @@ tests:
             exp_labels: { severity: page, kitchen: k1 }
             exp_annotations:
               summary: "Prometheus knows no node of k1"
-              action: &find_kitchen "Check that the kitchen runs, and that Prometheus can resolve its name. See docs/operate/monitoring.md"
+              action: &find_kitchen "Check that the kitchen runs, and that Prometheus can resolve its name. See docs/operate/alerts.md"
       - eval_time: 7m
         alertname: BrigadeKitchenMissing
         exp_alerts:

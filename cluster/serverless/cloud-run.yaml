@@ -1,4 +1,4 @@
-# The main backend on Cloud Run. See docs/operate/serverless.md. This file has not been run at the provider.
+# The main backend on Cloud Run. See docs/operate/backend.md. This file has not been run at the provider.
 #
 # Build the image with `make image`, and push it. Store the database's URL and an operator_token as secrets. Then:
 #

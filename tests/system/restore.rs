@@ -29,7 +29,7 @@ fn start(kitchen: &mut Kitchen) {
     wait_for("the kitchen to be ready", || (kitchen.get("/readyz").status == 200).then_some(()));
 }
 
-/// Kills the controller and moves its data directory, as described in docs/operate/backups.md. Returns the new path.
+/// Kills the controller and moves its data directory, as described in docs/operate/recovery.md. Returns the new path.
 fn kill_and_move_data(kitchen: &mut Kitchen) -> PathBuf {
     kitchen.process.kill();
     let moved = kitchen.dir.path().join("away");
@@ -198,7 +198,7 @@ fn everything_before_entry_that_crashes_replica_is_recovered() {
 
     assert_ne!(ctl(&kitchen, &["orders", "cancel", "spoilt", "--yes"]).code(), 0);
     wait_for("the replica to crash", || (!kitchen.process.is_running()).then_some(()));
-    assert!(kitchen.log_text().contains("A log entry crashes every replica"), "{}", kitchen.log_end());
+    assert!(kitchen.log_text().contains("A log entry crashes every node"), "{}", kitchen.log_end());
     let restarted = run(brigade(&["controller", "--config", path_str(&config)]));
     assert!(restarted.code() == 70 && restarted.stderr.contains("panicked"), "{}", restarted.stderr);
 

@@ -60,7 +60,7 @@ pub(crate) struct PanicGuard(pub Fatal, pub &'static str);
 impl Drop for PanicGuard {
     fn drop(&mut self) {
         if std::thread::panicking() {
-            let advice = "If every replica stops like this, do not replace them: see \"A log entry crashes every replica\" in docs/operate/backups.md";
+            let advice = "If every replica stops like this, do not replace them: see \"A log entry crashes every node\" in docs/operate/recovery.md";
             self.0.raise(format!("{} panicked. {advice}", self.1));
         }
     }

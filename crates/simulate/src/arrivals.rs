@@ -22,7 +22,7 @@ pub fn at_once(menu: &[Recipe], pizzas: usize, promise_ms: Option<Millis>) -> Ve
     (0..pizzas).map(order).collect()
 }
 
-/// Returns recipes like those in the reference set (docs/plan/quality.md): random times, a window of 25 s, no cameras. Generates a
+/// Returns recipes like those in the reference set (docs/plan/scheduling.md): random times, a window of 25 s, no cameras. Generates a
 /// separate recipe for each simulated pizza, so that the kitchen can't learn durations from earlier pizzas.
 pub fn reference_menu(pizzas: usize, seed: u64) -> Vec<Recipe> {
     let mut chance = Chance::new(seed.wrapping_mul(7_919).wrapping_add(13));

@@ -52,8 +52,8 @@ def list_adapters(box):
 
 def reach_first_motion(arm):
     """Types the manual's commands."""
-    page = (kitchen.DOCS / "devices/commissioning.md").read_text()
-    commands = re.findall(r"^arm\$ (.*)$", page.split("\n## ")[0], re.MULTILINE)
+    page = (kitchen.DOCS / "devices/tutorial.md").read_text()
+    commands = re.findall(r"^arm\$ (.*)$", page.split("## 3. Try one action\n")[1].split("\n## ")[0], re.MULTILINE)
     assert len(commands) <= 5
     shutil.copy(find_package("brigade-robot"), arm.home)
     for command in commands:

@@ -1,4 +1,4 @@
-//! Tests the procedures in docs/operate/networks.md and networks.md: changing addresses with TLS, and serving the pages behind a real nginx.
+//! Tests the procedures in docs/operate/networks.md: changing addresses with TLS, and serving the pages behind a real nginx.
 
 use reqwest::Url;
 

@@ -156,7 +156,7 @@ impl Server {
         self.call("psql", &["-XAtc", sql])
     }
 
-    /// Backs up the database as docs/operate/backend-database.md describes.
+    /// Backs up the database as docs/operate/backend-recovery.md describes.
     pub fn dump(&self, file: &Path) {
         self.call("pg_dump", &["--format=custom", "--file", &file.to_string_lossy()]);
     }

@@ -17,7 +17,7 @@ use crate::Options;
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
     #[error(
-        "this command is for SQLite. For PostgreSQL, use pg_dump and pg_restore: see docs/operate/backend-database.md"
+        "this command is for SQLite. For PostgreSQL, use pg_dump and pg_restore: see docs/operate/backend-recovery.md"
     )]
     Postgres,
     #[error("there is no file {}", .0.display())]

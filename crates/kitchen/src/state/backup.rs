@@ -19,7 +19,7 @@ pub enum Error {
     Directory { path: PathBuf, why: String },
     /// A log entry can't be applied, so it also stops every replica that runs this release.
     #[error(
-        "log entry {index} {why}. To back up everything before it, add --before-entry {index} (docs/operate/backups.md)"
+        "log entry {index} {why}. To back up everything before it, add --before-entry {index} (docs/operate/recovery.md)"
     )]
     Entry { index: u64, why: String },
     /// The backup belongs to another kitchen.

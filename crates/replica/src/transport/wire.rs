@@ -57,7 +57,7 @@ pub(crate) const BODY_BYTES_MAX: usize = 24 << 20;
 /// Advice for a node that was emptied for a restore, and then met a replica from before the restore. No majority exists that could remove
 /// the node.
 const AFTER_RESTORE: &str = "If you are restoring the kitchen, another node still has its old data instead: stop all nodes but the \
-     restored one, empty their data directories, and start them again (docs/operate/backups.md)";
+     restored one, empty their data directories, and start them again (docs/start/manual.md)";
 
 /// Why a replica rejected a request. Sent as JSON.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -95,7 +95,7 @@ pub enum Refused {
     /// The two replicas have different lineages: one was restored from a backup, and the other predates that restore.
     #[error(
         "this replica has lineage {own:?}, but the caller has {theirs:?}: one of them was restored from a backup, and the other is from \
-         before the restore. Empty the data directory of the older one (docs/operate/backups.md)"
+         before the restore. Empty the data directory of the older one (docs/operate/recovery.md)"
     )]
     OtherLineage {
         /// Lineage of the replica that rejected the request. Empty if its kitchen has never been restored.

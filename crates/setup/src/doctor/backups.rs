@@ -79,14 +79,14 @@ pub async fn check_backend_backups(options: &Options) -> Vec<Finding> {
     if options.is_postgres() {
         return vec![Finding::unchecked(
             TOPIC,
-            "those of PostgreSQL were not checked: see docs/operate/backend-database.md",
+            "those of PostgreSQL were not checked: see docs/operate/backend-recovery.md",
         )];
     }
     let Some((copies, data_dir)) = options.backup.find_copies().zip(backups::locate_data(options)) else {
         return vec![Finding::warning(
             TOPIC,
             "the backend takes no backups",
-            "set backup.dir: docs/operate/backend-database.md",
+            "set backup.dir: docs/operate/backend-recovery.md",
         )];
     };
     let newest = match copies.locate_newest_backup() {
@@ -166,7 +166,7 @@ fn check_own(
             Finding::warning(
                 "disk",
                 format!("it will be full within {} days", days + 1),
-                "free some space, or use a larger disk: docs/operate/storage.md",
+                "free some space, or use a larger disk: docs/operate/backups.md",
             )
         }),
     ];

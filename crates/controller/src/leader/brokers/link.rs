@@ -246,7 +246,7 @@ async fn run(links: Arc<Links>, node: RaftNode, link: usize, inbox: mpsc::Sender
         match &error {
             Some(why) if was_accepted => warn!(broker = %url, error = %why, "Lost the connection to broker {url}"),
             Some(why) if error != reported => {
-                warn!(broker = %url, error = %why, "Can't connect to broker {url} with MQTT 5. See docs/operate/brokers.md")
+                warn!(broker = %url, error = %why, "Can't connect to broker {url} with MQTT 5. See docs/operate/networks.md")
             }
             Some(_) | None => {}
         }
