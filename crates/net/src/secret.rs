@@ -17,7 +17,7 @@ pub fn digest(text: &str) -> String {
 }
 
 pub fn digest_bytes(bytes: &[u8]) -> String {
-    format!("{:x}", Sha256::digest(bytes))
+    hex(&Sha256::digest(bytes))
 }
 
 /// Compares two digests in constant time, so that timing does not reveal where they differ.

@@ -3,7 +3,7 @@
 //! A client requests a link with its API token, and the hash of that token is the signing key. All replicas store the hash, so no
 //! additional secret is needed. A link stops working when the token expires or is revoked.
 
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use serde::{Deserialize, Serialize};
 use sha2::Sha256;
 use utoipa::{IntoParams, ToSchema};

@@ -9,7 +9,7 @@ use brigade::cli::local::{
 use brigade::config::BackendConfig;
 use brigade_testkit::link::Link;
 use brigade_testkit::patience::wait_within;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use tempfile::TempDir;
 use tokio::time::{Instant, sleep};

@@ -24,7 +24,7 @@ use std::time::Duration;
 use brigade_testkit::fake_kitchen as kitchen;
 use brigade_testkit::patience;
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 use harness::{Fleet, Plan};
 

@@ -7,7 +7,7 @@
 use brigade_testkit::cluster::Cluster;
 use brigade_testkit::process::wait_for;
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rustix::process::Signal;
 
 use super::image::{Lost, SimulatedDisk, Tail};

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
+use brigade_net::secret::hex;
 use brigade_testkit::repository;
 use sha2::{Digest, Sha256};
 
@@ -46,7 +47,7 @@ fn compute_digest(folder: &Path) -> String {
         hash.update(path.file_name().unwrap().as_encoded_bytes());
         hash.update(Sha256::digest(std::fs::read(&path).unwrap()));
     }
-    format!("{:x}", hash.finalize())[..16].to_owned()
+    hex(&hash.finalize())[..16].to_owned()
 }
 
 #[test]

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use brigade::kitchen::rows::{self, InMemory, decode};
 use brigade::kitchen::{Entry, Kitchen};
+use brigade_net::secret::hex;
 use flate2::read::GzDecoder;
 use sha2::{Digest, Sha256};
 
@@ -40,7 +41,7 @@ fn hash(kitchen: &Kitchen, archive: &InMemory) -> String {
             hasher.update(field);
         }
     }
-    format!("{:x}", hasher.finalize())
+    hex(&hasher.finalize())
 }
 
 /// Applies the entries, and hashes the state at intervals of `every` entries and after the last entry. Returns one `INDEX STATE EFFECTS`
@@ -59,7 +60,7 @@ fn states(entries: &[Vec<u8>], every: usize) -> Vec<String> {
             effects.update(row.value.as_deref().unwrap_or_default());
         }
         if (n + 1) % every == 0 || n + 1 == entries.len() {
-            lines.push(format!("{} {} {:x}", n + 1, hash(&kitchen, &archive), effects.clone().finalize()));
+            lines.push(format!("{} {} {}", n + 1, hash(&kitchen, &archive), hex(&effects.clone().finalize())));
         }
     }
     lines

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use brigade::protocol::{Action, Mode, Op, TaskState};
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 use crate::robot::arm::{Arm, FORMS};
 use crate::robot::process::wait_for;

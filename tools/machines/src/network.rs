@@ -5,7 +5,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
-use rand::Rng;
+use rand::RngExt;
 use smoltcp::wire::{Ipv4Packet, TcpPacket};
 
 use crate::firewall::{Barrier, Port};
@@ -39,7 +39,7 @@ impl Network {
         self.links.entry((from, to)).or_default().0 = link;
     }
 
-    pub fn send(&mut self, now: Duration, packet: Packet, chance: &mut impl Rng) {
+    pub fn send(&mut self, now: Duration, packet: Packet, chance: &mut impl RngExt) {
         (now, &packet.0).hash(&mut self.trace);
         self.sent += 1;
         let (link, arrives_at) = self.links.entry((*packet.source().ip(), *packet.destination().ip())).or_default();

@@ -4,7 +4,7 @@ use brigade_backend::import::{Intent, Platform, import_order};
 use brigade_protocol::allergens::words::read_note;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use reqwest::Method;
 use serde_json::{Value, from_value, json};
 

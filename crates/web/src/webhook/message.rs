@@ -1,7 +1,7 @@
 //! Formats and signs messages as specified by Standard Webhooks 1.0 (standardwebhooks.com).
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use serde::Serialize;
 use serde_json::json;
 use sha2::Sha256;

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use brigade_check_history::Need;
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 use crate::chaos::harness::{Brokers, Plan, TestKitchen, Wiring};
 use report::Report;

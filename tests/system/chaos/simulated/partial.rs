@@ -2,7 +2,7 @@
 
 use brigade_machines::Barrier;
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 use super::files::{BOXES, CLIENTS, DEVICES, WITNESS};
 use super::scenario::{Fault, Kind, Scenario, Site, Target};

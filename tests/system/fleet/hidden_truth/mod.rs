@@ -13,7 +13,7 @@ use brigade::tls::Dialer;
 use brigade_testkit::patience::wait_within;
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, IteratorRandom};
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use reqwest::Method;
 use serde_json::{Value, json};
 

@@ -1,7 +1,7 @@
 //! The only source of randomness in a run: a stream of numbers derived from the seed.
 
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 /// Random numbers for a run.
 pub struct Chance(StdRng);

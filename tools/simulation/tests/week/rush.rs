@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 use crate::story::{
     Afterthought, Destination, Fault, GuestOrder, Restore, Story, Trouble, Wish, draw_clock_steps, draw_time,
