@@ -12,12 +12,12 @@ use std::process::ExitCode;
 use clap::{Args, Subcommand};
 
 use brigade_ctl::{
-    AuditArgs, Client, Out, Session, alarm, audit, backend, bundle, certs, cluster, devices, drain, escape_lines,
-    events, explain, food_safety, holds, hours, imports, incidents, ingredients, invitations, label, menu, orders,
-    recipes, report, status, tokens, top, upgrade, webhooks, with_scheme, zone,
+    AuditArgs, Client, Out, Session, alarm, audit, backend, certs, cluster, devices, drain, escape_lines, events,
+    explain, food_safety, holds, hours, imports, incidents, ingredients, invitations, label, menu, orders, recipes,
+    report, status, tokens, top, upgrade, webhooks, with_scheme, zone,
 };
 use brigade_net::tls::Dialer;
-use brigade_setup::{LocalNode, backup, enrol, vouch_for_copy_command};
+use brigade_setup::{LocalNode, backup, bundle, enrol, vouch_for_copy_command};
 
 pub use brigade_ctl::{Failure, Refused, token};
 

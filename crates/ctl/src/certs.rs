@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use brigade_web::rfc3339;
 
-use super::bundle::members;
+use super::cluster::members;
 use super::table::table;
 use super::{Failure, Out, Session, raw_items, text, time};
 

@@ -258,3 +258,12 @@ fn show(c: &ClusterView) -> String {
     let row = |b: &BrokerView| [text(&b.url), text(b.connected)];
     format!("{head}\n{members}\n{}", table(["BROKER", "CONNECTED"], c.tenure.brokers.iter().map(row)))
 }
+
+/// Returns the URLs in `named`, followed by the URLs of the remaining cluster members.
+pub fn members(named: &[String], cluster: &ClusterView) -> Vec<String> {
+    let scheme = named[0].split_once("://").map_or("http", |(scheme, _)| scheme);
+    let addresses = cluster.members.iter().filter_map(|member| member.api.as_ref());
+    let members: Vec<String> = addresses.map(|address| format!("{scheme}://{address}")).collect();
+    let others = members.into_iter().filter(|url| !named.contains(url));
+    named.iter().cloned().chain(others).collect()
+}

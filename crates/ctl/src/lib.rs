@@ -15,7 +15,6 @@ pub mod alarm;
 mod allergies;
 pub mod audit;
 pub mod backend;
-pub mod bundle;
 pub mod certs;
 mod client;
 pub mod cluster;

@@ -1,4 +1,4 @@
-//! The commands that work on a machine's own files: set-up, keys, `doctor`, backups and restores.
+//! The commands that work on a machine's own files: set-up, keys, `doctor`, backups, restores and the debug bundle.
 //!
 //! `init`, `join` and `backend init` set up a machine, and start its server. Each first checks everything that it can, then writes the keys,
 //! and writes the configuration file last. Until that file exists, no server has run, so a repeated command starts over. Once it exists, a
@@ -15,6 +15,7 @@ extern crate brigade_net;
 pub mod backend;
 pub mod backup;
 mod backup_checks;
+pub mod bundle;
 pub mod certs;
 pub mod doctor;
 pub mod enrol;

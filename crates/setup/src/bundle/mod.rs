@@ -19,11 +19,10 @@ use futures::future::join_all;
 use serde_json::{Value, json};
 
 use brigade_api::kitchen::cluster::ClusterView;
+use brigade_ctl::cluster::members;
+use brigade_ctl::table::pairs;
+use brigade_ctl::{Client, Failure, Out, Session, parse, text};
 use brigade_web::rfc3339;
-
-use super::client::Client;
-use super::table::pairs;
-use super::{Failure, Out, Session, parse, text};
 
 /// Timeout for each request.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -103,15 +102,6 @@ pub async fn run(session: &Session, bundle: &DebugBundle, out: Out<'_>) -> Resul
     let answer = json!({ "file": path, "bytes": bytes, "files": files.len(), "replicas": about["replicas"] });
     session.print(out, &answer, shown)?;
     unreachable.map_or(Ok(()), Err)
-}
-
-/// Returns the URLs in `named`, followed by the URLs of the remaining cluster members.
-pub fn members(named: &[String], cluster: &ClusterView) -> Vec<String> {
-    let scheme = named[0].split_once("://").map_or("http", |(scheme, _)| scheme);
-    let addresses = cluster.members.iter().filter_map(|member| member.api.as_ref());
-    let members: Vec<String> = addresses.map(|address| format!("{scheme}://{address}")).collect();
-    let others = members.into_iter().filter(|url| !named.contains(url));
-    named.iter().cloned().chain(others).collect()
 }
 
 /// Removes duplicate responses from replicas that were reached at more than one address.
