@@ -17,6 +17,7 @@ pub mod menu;
 #[macro_use]
 pub mod order;
 pub mod photo;
+#[macro_use]
 pub mod pizza;
 #[macro_use]
 pub mod placing;

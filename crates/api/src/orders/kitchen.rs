@@ -8,8 +8,10 @@ use brigade_types::allergens::AllergenDetails;
 
 use crate::allergy::AllergyView;
 use crate::fields::{Extensible, Keyword, MaybeAbsent};
-use crate::kitchen::pizza::PizzaView;
-use crate::kitchen::words::{ClassicStatusWord, OrderStatusWord, PizzaStateWord, SourceWord, SpoiledWord};
+use crate::kitchen::pizza::WordView;
+use crate::kitchen::words::{
+    ClassicStatusWord, CustodyWord, OrderStatusWord, PizzaStateWord, SourceWord, SpoiledWord, VerdictWord,
+};
 
 define_order_views! {
     @complete []
@@ -37,6 +39,17 @@ define_order_views! {
 define_line_view! {
     @complete []
     /// The kinds of the allergens, and those that the item only may contain. None if the dish states no details.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<AllergenDetails>)]
+    pub allergen_details: Option<Extensible<AllergenDetails>>,
+    /// True if `allergens` may be wrong. Show "ask staff" instead.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allergens_unconfirmed: bool,
+}
+
+define_pizza_views! {
+    @complete []
+    /// The kinds of the allergens, and those that the pizza only may contain. None if the dish states no details.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<AllergenDetails>)]
     pub allergen_details: Option<Extensible<AllergenDetails>>,
