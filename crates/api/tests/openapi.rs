@@ -227,6 +227,32 @@ fn complete_order_types_have_every_field_of_a_request() {
     }
 }
 
+/// A forgotten field would outlast the retention, and appear in debug bundles.
+#[test]
+fn every_field_of_a_request_is_personal_or_listed_as_impersonal() {
+    const IMPERSONAL: &[&str] = &[
+        "accept_allergen_conflicts",
+        "destination",
+        "display_number",
+        "items",
+        "kitchen",
+        "priority",
+        "promise_ms",
+        "ready_at",
+        "reference",
+        "table",
+    ];
+    let schema = serde_json::to_value(orders::NewOrderBody::schema()).unwrap();
+    for name in schema["properties"].as_object().unwrap().keys() {
+        let is_personal = brigade_types::personal::is_personal(name, &json!({ "lat": 0 }));
+        assert_ne!(
+            is_personal,
+            IMPERSONAL.contains(&name.as_str()),
+            "add {name} to types/src/personal.rs or to IMPERSONAL"
+        );
+    }
+}
+
 #[test]
 fn complete_order_sends_its_allergy_and_no_empty_field() {
     let mut order = orders::NewOrderBody::default();

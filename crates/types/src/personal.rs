@@ -1,6 +1,7 @@
 //! Declares which fields are about a guest. The kitchen's archive, the backend's database and the debug bundle all follow this list.
 //!
-//! The state machine erases these fields, so a change needs a new rules version.
+//! The state machine erases these fields, so a change needs a new rules version. Only the name of a field that no stored row has
+//! yet can be added without one.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
