@@ -286,7 +286,7 @@ bench-system: deps ## Benchmark orders and failovers against etcd, NATS and Rabb
 	$(CARGO) build --release --locked --package brigade --package brigade-bench
 	$(TARGET)/release/brigade-bench --trials $(or $(TRIALS),10) --svg $(TARGET)/plots
 
-bench-faults: deps ## Measure failovers after eight faults, beside etcd: TRIALS=200 ROWS=4,5; needs root, etcd, nftables and strace
+bench-faults: deps ## Measure failovers after nine faults, beside etcd: TRIALS=200 ROWS=4,5; needs root, etcd, nftables and strace
 	$(CARGO) build --release --locked --package brigade --package brigade-bench
 	$(ISOLATED) $(TARGET)/release/brigade-bench faults --trials $(or $(TRIALS),200) $(if $(ROWS),--rows $(ROWS))
 

@@ -51,7 +51,7 @@ impl Figures {
         let fault = |fault| self.failover.as_ref()?.instructed_ms.get(&fault).map(|s| s.distribution.p50);
         let (killed, frozen) = (fault(Fault::Killed), fault(Fault::Frozen));
         let boxes = self.boxes.as_ref();
-        let etcd = self.rivals.as_ref().map(|rivals| &rivals.etcd);
+        let etcd = self.rivals.as_ref().map(|rivals| &rivals.best_etcd);
         let etcd_killed = etcd.and_then(|etcd| Some(etcd.killed_ms.as_ref()?.distribution.p50));
         let instructed = self.latency.as_ref().map(|latency| latency.instructed_ms.distribution.p50);
         let accepted = self.latency.as_ref().map(|latency| latency.accepted_to_instructed_ms.distribution.p50);
@@ -63,13 +63,13 @@ impl Figures {
         [
             goal("order, 1 client / bare log", "", AtMost(1.5), over(self.order_ms(1), self.commit_ms())),
             goal(
-                "orders / etcd puts per s, 256 clients",
+                "orders / gRPC puts per s, 256 clients",
                 "",
-                AtLeast(1.6),
+                AtLeast(1.0),
                 over(self.orders_per_s(256), etcd.and_then(|e| puts_per_s(e, 256))),
             ),
             goal(
-                "order / etcd put, 1 client",
+                "order / gRPC put, 1 client",
                 "",
                 AtMost(1.2),
                 over(self.order_ms(1), etcd.and_then(|e| put_ms(e, 1))),
@@ -88,7 +88,7 @@ impl Figures {
             ),
             goal("leading box killed, slowest trial", "ms", AtMost(500.0), boxes.map(|b| b.killed_ms.distribution.max)),
             goal("leading box silent, slowest trial", "ms", AtMost(2e3), boxes.map(|b| b.silent_ms.distribution.max)),
-            goal("leader killed / etcd's leader killed", "", AtMost(0.1), over(killed, etcd_killed)),
+            goal("leader killed / the same in the best etcd", "", AtMost(0.6), over(killed, etcd_killed)),
             goal("leader killed", "ms", AtMost(100.0), killed),
             goal("leader frozen / election timeout", "", AtMost(2.5), over(frozen, Some(election_max_ms()))),
             goal("leadership handed over", "ms", AtMost(30.0), fault(Fault::HandedOver)),
@@ -163,11 +163,11 @@ mod tests {
     fn failover_is_compared_with_etcd() {
         let mut failover = failover::Figures { lost: 1, ..failover::Figures::default() };
         failover.instructed_ms.insert(Fault::Killed, Spread::of(vec![150.0]));
-        let etcd = Rival { killed_ms: Some(Spread::of(vec![1_600.0])), ..Rival::default() };
-        let rivals = Some(rivals::Figures { etcd, ..rivals::Figures::default() });
+        let best_etcd = Rival { killed_ms: Some(Spread::of(vec![300.0])), ..Rival::default() };
+        let rivals = Some(rivals::Figures { best_etcd, ..rivals::Figures::default() });
         let figures = Figures { failover: Some(failover), rivals, ..Figures::default() };
         let kept = |what: &str| figures.goals().iter().find(|g| g.what == what).map(|g| (g.value, g.kept));
-        assert_eq!(kept("leader killed / etcd's leader killed"), Some((0.09375, true)));
+        assert_eq!(kept("leader killed / the same in the best etcd"), Some((0.5, true)));
         assert_eq!(kept("leader killed"), Some((150.0, false)));
         assert_eq!(kept("orders lost"), Some((1.0, false)));
         assert_eq!(kept("work done twice"), Some((0.0, true)));

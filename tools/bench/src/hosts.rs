@@ -71,7 +71,7 @@ impl Hosts {
 
     /// Drops a share of the packets to and from a host. The receiver drops them, because the sender's TCP would notice a local error.
     pub async fn set_loss(&self, host: usize, pct: u32) -> Result<()> {
-        self.drop_packets(host, (pct > 0).then(|| format!("numgen random mod 100 < {pct}")), "eth0").await
+        self.drop_packets(host, (pct > 0).then(|| format!("numgen random mod 100 <= {}", pct - 1)), "eth0").await
     }
 
     /// Drops a host's traffic with all brokers, including its own, and the traffic of its broker's other clients. Packets are dropped where

@@ -77,19 +77,19 @@ enum Part {
 /// Benchmark selection and options.
 #[derive(clap::Args, Clone, Debug)]
 struct Args {
-    /// Benchmarks to run; `raw` is always included [default: all except `faults`, `memory`, `signed` and those of the backend]
+    /// Benchmarks to run; `raw` is always included [default: all except `faults`, `busy`, `memory`, `signed` and those of the backend]
     #[arg(value_enum)]
     what: Vec<What>,
     /// Trials per failover scenario; etcd gets one fifth as many (minimum five)
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     trials: u32,
-    /// Rows of the table of `faults` to measure [default: all eight]
-    #[arg(long, value_delimiter = ',', value_parser = clap::value_parser!(u8).range(1..=8))]
+    /// Rows of the table of `faults` to measure [default: all nine]
+    #[arg(long, value_delimiter = ',', value_parser = clap::value_parser!(u8).range(1..=9))]
     rows: Vec<u8>,
     /// Duration of each load measurement, after a 1 s warm-up
     #[arg(long, value_name = "SECONDS", default_value_t = 5, value_parser = clap::value_parser!(u64).range(1..=600))]
     span: u64,
-    /// How long to measure idle replicas
+    /// How long to measure idle replicas, and each load of `busy`
     #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=3_600))]
     idle: u64,
     /// Number of archived orders for the `memory` measurement
@@ -130,8 +130,10 @@ enum What {
     Failover,
     /// Recovery time of a kitchen made by `brigade init`, after its leading box is killed or goes silent
     Boxes,
-    /// Recovery time after eight faults of the leader, beside etcd; needs its own network namespace
+    /// Recovery time after nine faults of the leader, beside etcd; needs its own network namespace
     Faults,
+    /// Needless elections of a kitchen and of etcd, beside busy processes
+    Busy,
     /// Memory and CPU usage of idle replicas, and restart time
     Idle,
     /// etcd, NATS JetStream and RabbitMQ, if installed
@@ -169,6 +171,8 @@ struct Figures {
     boxes: Option<boxes::Figures>,
     #[serde(skip_serializing_if = "Option::is_none")]
     faults: Option<faults::Figures>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    busy: Option<Vec<faults::busy::Elections>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     idle: Option<idle::Figures>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -254,7 +258,7 @@ impl Args {
         let is_default = self.what.is_empty()
             && !matches!(
                 what,
-                What::Faults | What::Memory | What::Backend | What::Overload | What::Lists | What::Signed
+                What::Faults | What::Busy | What::Memory | What::Backend | What::Overload | What::Lists | What::Signed
             );
         self.what.contains(&what) || is_default
     }
@@ -291,6 +295,7 @@ async fn groups(args: &Args, stop: &CancellationToken) -> Figures {
             .await,
         boxes: groups.measure(What::Boxes, "failed boxes", boxes::measure(args.trials)).await,
         faults: groups.measure(What::Faults, "faults of the leader", faults::measure(args.trials, &args.rows)).await,
+        busy: groups.measure(What::Busy, "elections on a busy machine", faults::busy::measure(idle)).await,
         memory: groups.measure(What::Memory, "memory", memory::measure(args.archived, stop)).await,
         backend: groups.measure(What::Backend, "backend", backend::measure(args)).await,
         overload: groups.measure(What::Overload, "overload", backend::overload::measure(args)).await,
@@ -353,6 +358,7 @@ impl Figures {
         }
         goals::print(&self.goals);
         self.faults.iter().for_each(faults::Figures::print);
+        self.busy.iter().flatten().for_each(faults::busy::Elections::print);
         self.memory.iter().for_each(memory::Figures::print);
         self.backend.iter().for_each(backend::Figures::print);
         self.overload.iter().for_each(backend::overload::Figures::print);

@@ -73,7 +73,9 @@ fn latency(figures: &Figures) -> Chart {
 fn failover(figures: &Figures) -> Chart {
     let own = figures.failover.iter().flat_map(|failover| &failover.instructed_ms);
     let own = own.map(|(fault, spread)| (fault.name(), spread));
-    let etcd =
-        figures.rivals.iter().filter_map(|rivals| Some(("etcd: leader killed", rivals.etcd.killed_ms.as_ref()?)));
+    let etcd = figures
+        .rivals
+        .iter()
+        .filter_map(|rivals| Some(("best etcd: leader killed", rivals.best_etcd.killed_ms.as_ref()?)));
     shares("Time until a device receives the next instruction (etcd: until the next write)", own.chain(etcd).collect())
 }

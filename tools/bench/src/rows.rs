@@ -116,10 +116,10 @@ impl Figures {
 
     fn box_rows(&self) -> Vec<Row> {
         let Some(boxes) = &self.boxes else { return Vec::new() };
-        let etcd = self.rivals.as_ref().map(|rivals| &rivals.etcd);
+        let etcd = self.rivals.as_ref().map(|rivals| &rivals.best_etcd);
         let row = |what: &str, own: &super::Spread, of_etcd: Option<&super::Spread>| {
             let row = Row::new("until every device obeys", what, &own.distribution);
-            row.compared_with("etcd", of_etcd.map(|spread| spread.distribution.p50))
+            row.compared_with("best etcd", of_etcd.map(|spread| spread.distribution.p50))
         };
         vec![
             row("leading box killed", &boxes.killed_ms, etcd.and_then(|etcd| etcd.killed_ms.as_ref())),

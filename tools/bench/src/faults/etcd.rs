@@ -2,11 +2,11 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use rustix::process::Signal;
 use tokio::time::sleep;
 
-use super::trial::{Cluster, POLL_INTERVAL};
+use super::trial::{Cluster, Ends, POLL_INTERVAL};
 use crate::hosts::{HOSTS, Hosts};
 use crate::rivals::etcd::{CATCH_UP, Members, leads, put, status};
 
@@ -25,17 +25,22 @@ impl Cluster for Members {
         crate::process::signal(&self.children[host], signal)
     }
 
-    async fn wait_for_failover(&self, leader: usize) -> Result<Instant> {
+    async fn wait_for_failover(&self, leader: usize) -> Result<Ends<Instant>> {
         loop {
             for member in (0..HOSTS).filter(|host| *host != leader).map(|host| self.client_address(host)) {
                 if status(member).await.is_ok_and(|status| leads(&status))
                     && let Ok(answered) = put(member).await
                 {
-                    return Ok(answered);
+                    return Ok(Ends { write: answered, all: answered });
                 }
             }
             sleep(POLL_INTERVAL).await;
         }
+    }
+
+    async fn read_term(&self) -> Result<u64> {
+        let status = status(self.client_address(self.leader().await?)).await?;
+        Ok(status["raftTerm"].as_str().context("the status has no term")?.parse()?)
     }
 
     /// etcd keeps a leader that is only slow, so its unfinished trials are expected.

@@ -3,11 +3,11 @@
 
 use std::time::Instant;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use rustix::process::Signal;
 use tokio::time::sleep;
 
-use super::trial::{Cluster, POLL_INTERVAL};
+use super::trial::{Cluster, Ends, POLL_INTERVAL};
 use crate::boxes::kitchen::Kitchen;
 use crate::boxes::prepare_trial;
 use crate::boxes::probe::Probes;
@@ -63,11 +63,16 @@ impl Cluster for ProbedKitchen {
         self.kitchen.signal(host, signal)
     }
 
-    async fn wait_for_failover(&self, leader: usize) -> Result<Instant> {
+    async fn wait_for_failover(&self, leader: usize) -> Result<Ends<Instant>> {
         let survivors = [1, 2].map(|places| (leader + places) % HOSTS);
         let (obeyed, answered) =
             tokio::try_join!(self.hold_devices(survivors), self.place_order(survivors[rand::random_range(0..2)]))?;
-        Ok(obeyed.max(answered))
+        Ok(Ends { write: answered, all: obeyed.max(answered) })
+    }
+
+    async fn read_term(&self) -> Result<u64> {
+        let view = self.kitchen.view_cluster(self.kitchen.find_leader().await?).await?;
+        view["term"].as_u64().context("the cluster has no term")
     }
 
     async fn explain_failure(&self) -> Result<()> {

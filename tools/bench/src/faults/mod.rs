@@ -1,6 +1,7 @@
-//! Measures each row of the table of failover times (docs/develop/reliability.md) with real processes. A kitchen and an etcd cluster get the
+//! Measures each row of the table of failover times (docs/develop/reliability.md) with real processes. A kitchen and two etcd clusters get the
 //! same faults, side by side.
 
+pub(super) mod busy;
 mod etcd;
 mod kitchen;
 mod trial;
@@ -8,20 +9,17 @@ mod trial;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use futures::future::try_join_all;
 use serde::Serialize;
 
 use super::Spread;
 use super::hosts::Hosts;
-use super::rivals::etcd::Members;
+use super::rivals::etcd::{Members, Tuning};
 use kitchen::ProbedKitchen;
-use trial::{Cluster, Fault, run_trial};
+use trial::{Cluster, Ends, Fault, run_trial};
 
-/// The first cases get all trials, and the others a share of them.
-const QUICK_CASES: u8 = 2;
+/// These cases get all trials, and the others a share of them.
+const QUICK_CASES: [u8; 3] = [1, 2, 9];
 const SLOW_TRIALS_PCT: u32 = 15;
-/// More cases would compete for two cores, and so lengthen each other's failovers.
-const CASES_AT_ONCE: usize = 2;
 
 #[derive(Clone, Copy)]
 struct Case {
@@ -32,7 +30,7 @@ struct Case {
     goal_ms: u64,
 }
 
-const CASES: [Case; 8] = [
+const CASES: [Case; 9] = [
     Case { name: "killed", fault: Fault::Kill, sync_delays_ms: [0, 0], goal_ms: 500 },
     Case { name: "frozen", fault: Fault::Freeze, sync_delays_ms: [0, 0], goal_ms: 2_000 },
     Case { name: "starved", fault: Fault::Starve, sync_delays_ms: [0, 0], goal_ms: 5_000 },
@@ -41,6 +39,7 @@ const CASES: [Case; 8] = [
     Case { name: "killed, 200 ms after init", fault: Fault::Kill, sync_delays_ms: [0, 200], goal_ms: 15_000 },
     Case { name: "killed, 200 ms since init", fault: Fault::Kill, sync_delays_ms: [200, 200], goal_ms: 15_000 },
     Case { name: "leader without brokers", fault: Fault::NoBrokers, sync_delays_ms: [0, 0], goal_ms: 5_000 },
+    Case { name: "without power or cable", fault: Fault::Cut, sync_delays_ms: [0, 0], goal_ms: 2_000 },
 ];
 
 #[derive(Debug, Serialize)]
@@ -53,11 +52,14 @@ struct Comparison {
     brigade: Trials,
     /// None if etcd has no such fault.
     etcd: Option<Trials>,
+    best_etcd: Option<Trials>,
 }
 
 #[derive(Debug, Serialize)]
 struct Trials {
     failover_ms: Spread,
+    /// The part of a failover until another host has answered a write.
+    write_ms: Spread,
     /// Number of trials in which no new leader served in time.
     unfinished: usize,
 }
@@ -66,31 +68,35 @@ pub(super) async fn measure(trials: u32, rows: &[u8]) -> Result<Figures> {
     let mut comparisons = Vec::new();
     let selected = (1..).zip(CASES).filter(|(row, _)| rows.is_empty() || rows.contains(row));
     let slow_trials = (trials * SLOW_TRIALS_PCT).div_ceil(100);
-    let runs =
-        Vec::from_iter(selected.map(|(row, case)| (case, if row <= QUICK_CASES { trials } else { slow_trials })));
-    for group in runs.chunks(CASES_AT_ONCE) {
-        comparisons.extend(try_join_all(group.iter().map(|(case, count)| compare(*case, *count))).await?);
+    // Several cases at once would compete for two cores, and so lengthen each other's failovers.
+    for (row, case) in selected {
+        comparisons.push(compare(case, if QUICK_CASES.contains(&row) { trials } else { slow_trials }).await?);
     }
     Ok(Figures(comparisons))
 }
 
 async fn compare(case: Case, count: u32) -> Result<Comparison> {
-    let (brigade, etcd) = tokio::try_join!(
+    let (brigade, etcd, best_etcd) = tokio::try_join!(
         async { run_trials(ProbedKitchen::open(prepare_hosts(case).await?).await?, case, count).await },
-        measure_etcd(case, count),
+        measure_etcd(case, count, Tuning::Default),
+        measure_etcd(case, count, Tuning::Best),
     )
     .context(case.name)?;
-    let comparison = Comparison { fault: case.name, goal_ms: case.goal_ms, brigade, etcd };
+    let comparison = Comparison { fault: case.name, goal_ms: case.goal_ms, brigade, etcd, best_etcd };
     super::print_timestamped(&comparison.to_string());
     Ok(comparison)
 }
 
-async fn measure_etcd(case: Case, count: u32) -> Result<Option<Trials>> {
+async fn measure_etcd(case: Case, count: u32, tuning: Tuning) -> Result<Option<Trials>> {
     if case.fault == Fault::NoBrokers {
         return Ok(None);
     }
+    run_trials(start_etcd(prepare_hosts(case).await?, tuning).await?, case, count).await.map(Some)
+}
+
+async fn start_etcd(hosts: Hosts, tuning: Tuning) -> Result<Members> {
     let program = super::process::installed("etcd").context("etcd is not installed (Debian package: etcd-server)")?;
-    run_trials(Members::start(program, prepare_hosts(case).await?).await?, case, count).await.map(Some)
+    Members::start(program, hosts, tuning).await
 }
 
 async fn prepare_hosts(case: Case) -> Result<Hosts> {
@@ -110,7 +116,12 @@ async fn run_trials(mut cluster: impl Cluster, case: Case, count: u32) -> Result
     for _ in 0..count {
         spans.extend(run_trial(&mut cluster, case.fault, patience).await?);
     }
-    Ok(Trials { failover_ms: Spread::of_spans(&spans), unfinished: count as usize - spans.len() })
+    let spread = |end: fn(&Ends<Duration>) -> Duration| Spread::of_spans(&Vec::from_iter(spans.iter().map(end)));
+    Ok(Trials {
+        failover_ms: spread(|ends| ends.all),
+        write_ms: spread(|ends| ends.write),
+        unfinished: count as usize - spans.len(),
+    })
 }
 
 impl Figures {
@@ -122,8 +133,10 @@ impl Figures {
 
 impl std::fmt::Display for Comparison {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{:26} goal {:>5}   Brigade {}", self.fault, self.goal_ms, self.brigade)?;
-        self.etcd.iter().try_for_each(|etcd| write!(f, "   etcd {etcd}"))
+        let order_ms = self.brigade.write_ms.distribution.p50;
+        write!(f, "{}, goal {}\n    Brigade   {}; next order {order_ms:.0}", self.fault, self.goal_ms, self.brigade)?;
+        self.etcd.iter().try_for_each(|etcd| write!(f, "\n    etcd      {etcd}"))?;
+        self.best_etcd.iter().try_for_each(|etcd| write!(f, "\n    best etcd {etcd}"))
     }
 }
 

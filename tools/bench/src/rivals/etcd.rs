@@ -1,8 +1,7 @@
-//! Benchmarks a three-member etcd cluster with default settings, through etcd's own HTTP gateway (`/v3/kv/put`).
+//! Benchmarks a three-member etcd cluster, with its defaults and at its best.
 //!
-//! A member responds to a put after a majority has stored it on disk (fdatasync) and the member has applied it. The gateway converts JSON
-//! to gRPC within the member's process. A gRPC client would avoid this cost. Puts are sent to the leader, as orders are in the Brigade
-//! benchmark.
+//! A member responds to a put after a majority has stored it on disk (fdatasync) and the member has applied it. Puts are sent to the leader,
+//! as orders are in the Brigade benchmark.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -11,6 +10,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
+use futures::future::try_join_all;
 use rustix::process::Signal;
 use serde_json::{Value, json};
 use tokio::process::Child;
@@ -22,9 +22,11 @@ use super::super::hosts::Hosts;
 use super::super::http1::Connection;
 use super::super::load::{self, CLIENTS, WriteClient};
 use super::super::process;
+use super::grpc::GrpcClient;
 use super::{Rival, VALUE, version};
 
 const PUT: &str = "/v3/kv/put";
+const SHORT_TIMERS: [&str; 3] = ["--heartbeat-interval=30", "--election-timeout=150", "--pre-vote"];
 /// Maximum time for an election.
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// Interval at which a new put request is sent to each surviving member after the leader has been killed. The requests run concurrently, so
@@ -33,21 +35,33 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(10);
 /// Time for a restarted member to catch up.
 pub(crate) const CATCH_UP: Duration = Duration::from_secs(2);
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Tuning {
+    /// Election timers of a second, and puts through the gateway that converts JSON to gRPC.
+    Default,
+    /// Election timers as short as Brigade's, and puts over gRPC.
+    Best,
+}
+
 /// Measures etcd, or returns the reason why it can't be measured.
-pub(super) async fn measure(span: Duration, trials: u32) -> Result<Rival> {
+pub(super) async fn measure(tuning: Tuning, span: Duration, trials: u32) -> Result<Rival> {
     let Some(program) = process::installed("etcd") else {
         return Ok(Rival::left_out("not installed (Debian package: etcd-server)"));
     };
-    let mut members = Members::start(program, Hosts::on_loopback()?).await?;
+    // Under full load, short timers could cause elections, and so lower the rate.
+    let mut members = Members::start(program.clone(), Hosts::on_loopback()?, Tuning::Default).await?;
     let mut steps = Vec::new();
     for count in CLIENTS {
         let leader = members.client_address(members.leader().await?);
-        let mut clients = Vec::new();
-        for n in 0..count {
-            clients.push(PutClient { connection: Connection::open(leader).await?, name: n, puts: 0 });
-        }
-        steps.push(load::run(clients, span).await?);
+        steps.push(match tuning {
+            Tuning::Default => {
+                load::run(try_join_all((0..count).map(|n| PutClient::open(leader, n))).await?, span).await?
+            }
+            Tuning::Best => load::run(try_join_all((0..count).map(|_| GrpcClient::open(leader))).await?, span).await?,
+        });
     }
+    process::end(std::mem::take(&mut members.children)).await?;
+    members = Members::start(program, Hosts::on_loopback()?, tuning).await?;
     let (mut killed, mut frozen) = (Vec::new(), Vec::new());
     for _ in 0..trials {
         killed.push(members.failover(Signal::KILL).await?);
@@ -68,14 +82,15 @@ pub(super) async fn measure(span: Duration, trials: u32) -> Result<Rival> {
 /// A cluster of three members, which are killed when this value is dropped.
 pub(crate) struct Members {
     program: PathBuf,
+    tuning: Tuning,
     dir: tempfile::TempDir,
     pub hosts: Hosts,
     pub children: Vec<Child>,
 }
 
 impl Members {
-    pub async fn start(program: PathBuf, hosts: Hosts) -> Result<Self> {
-        let mut members = Self { program, dir: tempfile::tempdir()?, hosts, children: Vec::new() };
+    pub async fn start(program: PathBuf, hosts: Hosts, tuning: Tuning) -> Result<Self> {
+        let mut members = Self { program, tuning, dir: tempfile::tempdir()?, hosts, children: Vec::new() };
         for n in 0..3 {
             let child = members.run(n)?;
             members.children.push(child);
@@ -104,7 +119,8 @@ impl Members {
             ["--initial-advertise-peer-urls", &own],
             ["--initial-cluster", &cluster],
         ];
-        let args: Vec<String> = args.into_iter().flatten().map(str::to_owned).collect();
+        let timers = SHORT_TIMERS.into_iter().filter(|_| self.tuning == Tuning::Best);
+        let args: Vec<String> = args.into_iter().flatten().chain(timers).map(str::to_owned).collect();
         self.hosts.start(member, &self.program, &args, &log(self.dir.path(), member))
     }
 
@@ -184,6 +200,12 @@ struct PutClient {
     connection: Connection,
     name: usize,
     puts: u64,
+}
+
+impl PutClient {
+    async fn open(leader: SocketAddr, name: usize) -> Result<Self> {
+        Ok(Self { connection: Connection::open(leader).await?, name, puts: 0 })
+    }
 }
 
 impl WriteClient for PutClient {

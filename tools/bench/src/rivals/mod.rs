@@ -2,6 +2,7 @@
 //! The load generator, concurrency levels and payload size are the same as for orders. See each submodule for its setup.
 
 pub(super) mod etcd;
+mod grpc;
 mod nats;
 mod rabbitmq;
 
@@ -13,6 +14,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::Spread;
 use super::load::Step;
+use etcd::Tuning;
 
 /// Payload of each write, sized so that a request roughly matches an order's log entry.
 const VALUE: [u8; 128] = [b'7'; 128];
@@ -25,6 +27,8 @@ const TRIALS_DIVISOR: u32 = 5;
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Figures {
     pub(super) etcd: Rival,
+    /// With gRPC for the load, and with short timers for the failovers.
+    pub(super) best_etcd: Rival,
     pub(super) nats: Rival,
     pub(super) rabbitmq: Rival,
 }
@@ -41,7 +45,7 @@ pub(super) struct Rival {
     pub(super) durability: String,
     /// One result per concurrency level.
     pub(super) steps: Vec<Step>,
-    /// Time from when the leader is killed until another node acknowledges a write. Measured with the system's default timeouts.
+    /// Time from when the leader is killed until another node acknowledges a write.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) killed_ms: Option<Spread>,
     /// The same time for a leader that is frozen.
@@ -61,7 +65,8 @@ pub(super) async fn measure(span: Duration, trials: u32, stop: &CancellationToke
     let or_reason = |measured: Result<Rival>| measured.unwrap_or_else(|error| Rival::left_out(format!("{error:#}")));
     let mut figures = Figures::default();
     if !stop.is_cancelled() {
-        figures.etcd = or_reason(etcd::measure(span, trials).await);
+        figures.etcd = or_reason(etcd::measure(Tuning::Default, span, trials).await);
+        figures.best_etcd = or_reason(etcd::measure(Tuning::Best, span, trials).await);
         figures.nats = or_reason(nats::measure(span).await);
         figures.rabbitmq = or_reason(rabbitmq::measure(span).await);
     }
@@ -81,8 +86,13 @@ impl Figures {
     }
 
     /// Returns all systems with their names.
-    pub(super) fn all(&self) -> [(&'static str, &Rival); 3] {
-        [("etcd", &self.etcd), ("NATS JetStream", &self.nats), ("RabbitMQ quorum queue", &self.rabbitmq)]
+    pub(super) fn all(&self) -> [(&'static str, &Rival); 4] {
+        [
+            ("etcd", &self.etcd),
+            ("etcd at its best", &self.best_etcd),
+            ("NATS JetStream", &self.nats),
+            ("RabbitMQ quorum queue", &self.rabbitmq),
+        ]
     }
 }
 
