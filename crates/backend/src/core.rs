@@ -8,6 +8,7 @@ use parking_lot::Mutex;
 use brigade_protocol::{Id, Millis};
 
 use crate::chain_clock::{ChainClock, WrongClock};
+use crate::health::Overload;
 use crate::kitchens::directory::Now;
 use crate::options::Options;
 use crate::store::{BackendState, Store};
@@ -27,12 +28,13 @@ pub(crate) struct Core {
     pub state: Mutex<BackendState>,
     /// When each background task last began its loop.
     pub pulses: Mutex<BTreeMap<&'static str, Millis>>,
+    pub overload: Mutex<Overload>,
 }
 
 impl Core {
     pub fn new(options: Options, store: Store, clock: Clock, wall_clock: Clock) -> Self {
-        let (chain_clock, hold_seen, state, pulses) = Default::default();
-        Self { options, store, clock, wall_clock, chain_clock, hold_seen, state, pulses }
+        let (chain_clock, hold_seen, state, pulses, overload) = Default::default();
+        Self { options, store, clock, wall_clock, chain_clock, hold_seen, state, pulses, overload }
     }
 
     pub fn options(&self) -> &Options {

@@ -129,7 +129,7 @@ impl Exchange {
 pub(super) fn prioritize(request: &ExchangeRequest) -> Priority {
     match request.logs.is_empty() && request.report.is_none() && request.update.is_none() {
         _ if !request.outcomes.is_empty() || request.recalled.is_some() => Priority::Outcome,
-        true => Priority::Order,
+        true => Priority::Poll,
         false => Priority::Report,
     }
 }
