@@ -42,6 +42,10 @@ impl Brokers {
         self.detour.0.as_ref().or(self.urls.get(self.current)).cloned().unwrap_or_default()
     }
 
+    pub fn list(&self) -> &[String] {
+        &self.urls
+    }
+
     pub fn has_alternative(&self) -> bool {
         self.urls.len() > 1
     }

@@ -20,6 +20,7 @@
 mod brokers;
 mod directory;
 mod firmware;
+mod machine_check;
 pub mod runtime;
 pub mod session;
 mod succession;

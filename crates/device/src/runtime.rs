@@ -14,6 +14,7 @@ use tracing::{debug, info, warn};
 use super::brokers::Brokers;
 use super::directory::Directory;
 use super::firmware::Device;
+use super::machine_check::MachineCheck;
 use super::session::{Output, Session};
 use super::succession::Succession;
 use super::verifier::Verifier;
@@ -27,9 +28,9 @@ use brigade_protocol::{Conn, DeviceId, Facts, Id, Leaf, Message, Millis, Topic, 
 const POLL_MS: Millis = 20;
 /// Time after a heartbeat without any packet from the broker, until the broker is probed (rule 8). A broker that responds is kept, even if no
 /// controller answers, so an election makes no device reconnect.
-const PROBE_AFTER_MS: Millis = 150;
+const PROBE_AFTER_MS: Millis = 60;
 /// Time that the broker has for the probe. The time that it took to connect is added, so that a distant broker gets more.
-const PROBE_MS: Millis = 400;
+const PROBE_MS: Millis = 490;
 /// Timeout for publishing the offline message and closing the connection.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 /// Minimum interval between warnings about rejected messages, so that an attacker can't flood the log.
@@ -110,6 +111,9 @@ pub struct Runtime<D> {
     dialled_at: Millis,
     /// Set once the connection is subscribed.
     silence: Option<Silence>,
+    /// Time that it took to open and subscribe the current connection.
+    connect_ms: Millis,
+    machine_check: MachineCheck,
     succession: Succession,
     brokers: Brokers,
     requires_tls: bool,
@@ -151,6 +155,8 @@ impl<D: Device> Runtime<D> {
             link,
             dialled_at,
             silence,
+            connect_ms: 0,
+            machine_check: MachineCheck::default(),
             succession: Succession::default(),
             brokers,
             requires_tls,
@@ -171,6 +177,7 @@ impl<D: Device> Runtime<D> {
             tokio::select! {
                 () = stop.cancelled() => break,
                 event = self.link.next() => self.handle_event(event),
+                () = self.machine_check.wait_for_loss() => self.leave_lost_machine(),
                 () = tokio::time::sleep(until) => {}
             }
         }
@@ -213,6 +220,12 @@ impl<D: Device> Runtime<D> {
             Some(Remedy::Probe) => {
                 let leases = Topic::Device(self.options.device.clone(), Leaf::Lease).name(&self.options.kitchen);
                 let _ = client.publisher.probe_broker(&leases);
+                self.machine_check = MachineCheck::begin(
+                    &client.publisher,
+                    &self.brokers.current(),
+                    self.brokers.list(),
+                    self.connect_ms,
+                );
             }
             Some(Remedy::Switch) => {
                 info!(device.id = %self.options.device, "Device {} leaves a broker that does not respond", self.options.device);
@@ -224,6 +237,14 @@ impl<D: Device> Runtime<D> {
             }
             Some(_) | None => {}
         }
+    }
+
+    /// Needs no random delay, because each device notices the loss at its own heartbeat.
+    fn leave_lost_machine(&mut self) {
+        info!(device.id = %self.options.device, "Device {} leaves a broker whose machine does not respond", self.options.device);
+        let now = clock::boottime_ms();
+        self.switch_broker(now);
+        self.link = Link::Down { retry_at: now };
     }
 
     fn client_options(&self, will: &Conn) -> mqtt::Options {
@@ -248,7 +269,8 @@ impl<D: Device> Runtime<D> {
             Some(Event::Subscribed) => {
                 debug!(device.id = %self.options.device, "Device {} is connected", self.options.device);
                 self.brokers.note_connection(now);
-                self.silence = Some(Silence::new(now, PROBE_AFTER_MS, PROBE_MS + now - self.dialled_at));
+                self.connect_ms = now - self.dialled_at;
+                self.silence = Some(Silence::new(now, PROBE_AFTER_MS, PROBE_MS + self.connect_ms));
                 let outputs = self.session.connected(now);
                 self.apply(now, outputs);
             }
@@ -359,6 +381,7 @@ impl<D: Device> Runtime<D> {
     fn switch_broker(&mut self, now: Millis) {
         self.session.disconnected();
         self.silence = None;
+        self.machine_check = MachineCheck::default();
         self.succession.note_switch(now);
         self.link = Link::Down { retry_at: now + draw_random() % (self.brokers.switch(now) + 1) };
         let mut suggested = self.directory.brokers.borrow().clone();

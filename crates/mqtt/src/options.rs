@@ -56,7 +56,7 @@ impl Options {
     }
 
     /// Returns the host and the port of the broker.
-    pub(super) fn address(&self) -> Result<(String, u16), Error> {
+    pub fn address(&self) -> Result<(String, u16), Error> {
         let parse = || {
             let plain = self.broker.strip_prefix("mqtt://").map(|address| (address, 1883));
             let (address, port) = plain.or(self.broker.strip_prefix("mqtts://").map(|address| (address, 8883)))?;

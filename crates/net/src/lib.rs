@@ -24,6 +24,7 @@ pub mod listener;
 pub mod loopback;
 #[cfg(feature = "server")]
 pub mod output;
+pub mod presence;
 #[cfg(feature = "server")]
 pub mod program;
 #[cfg(feature = "server")]

@@ -36,12 +36,14 @@ pub(crate) struct Elections {
 struct State {
     /// The election that has no known winner yet.
     open: Option<Election>,
-    /// When this replica took the current leader's process for dead.
+    /// When this replica took the current leader for dead.
     alarm_at: Option<Instant>,
     /// When that leader was last heard in spite of the alarm.
     refuted_at: Option<Instant>,
     /// How long this process has been running since it last heard the leader. None if it has not heard the current one.
     silence: Option<Duration>,
+    /// When the current leader was last heard.
+    heard_at: Option<Instant>,
     /// When this replica, as the leader, asked to be replaced.
     abdicated_at: Option<Instant>,
 }
@@ -78,9 +80,15 @@ impl Elections {
     pub fn note_leader(&self, now: Instant) {
         let mut state = self.state.lock();
         state.silence = Some(Duration::ZERO);
+        state.heard_at = Some(now);
         if state.alarm_at.is_some_and(|at| now - at > stretch(self.timeout_min)) {
             state.refuted_at = Some(now);
         }
+    }
+
+    /// Returns when the current leader was last heard. None if it has not been heard, or if this replica leads.
+    pub fn find_last_contact(&self) -> Option<Instant> {
+        self.state.lock().heard_at
     }
 
     /// Returns true if the alarm was false, and the leader's lease would be valid. openraft does not restore a lease within a term.

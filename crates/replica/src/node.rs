@@ -39,8 +39,8 @@ use crate::storage::open::{self, Opened};
 use crate::storage::space;
 use crate::storage::state_machine::StateMachine;
 use crate::storage::store::{ARCHIVE, Store};
-use crate::transport::crash;
 use crate::transport::network::Network;
+use crate::transport::{crash, lost_machine};
 
 pub(crate) type Raft = openraft::Raft<Types, StateMachine>;
 
@@ -130,6 +130,7 @@ impl RaftNode {
         space::watch(&inner);
         last_resort::watch(&inner);
         crash::watch(&inner);
+        lost_machine::watch(&inner);
         scrub::watch(&inner);
         contact::watch(&inner);
         progress::watch::start(&inner);

@@ -2,8 +2,8 @@
 //!
 //! Each replica keeps a long-lived request open to the leader. When the leader's process dies, the operating system closes its connections
 //! immediately. The replica then tries to reconnect. If that fails, the leader's process is presumed dead. The replicas then disregard the
-//! leader's lease, and campaign one after another. If the whole machine dies, freezes or is cut off, the connections are not closed, and
-//! the election timeout detects the failure as usual.
+//! leader's lease, and campaign one after another. If the whole machine dies or is cut off, the connections are not closed, and
+//! `lost_machine` raises the alarm instead. The election timeout detects a frozen process.
 //!
 //! A false alarm causes at most one election. If only one replica raises a false alarm, the others do not vote for it as long as they are
 //! in contact with the leader. On that replica, openraft ignores the leader's lease for the rest of the term. `elections` therefore refuses

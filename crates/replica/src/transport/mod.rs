@@ -2,6 +2,7 @@
 
 mod commits;
 pub mod crash;
+pub mod lost_machine;
 pub mod messages;
 pub mod network;
 pub mod server;

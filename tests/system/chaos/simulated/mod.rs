@@ -57,6 +57,20 @@ fn every_partial_fault_is_survived_or_reported() {
     });
 }
 
+/// The timeout ends 450 ms after the last heartbeat at the earliest. A frozen process gets all of it, because it may only be busy.
+#[test]
+fn only_leader_on_lost_machine_is_replaced_before_election_timeout() {
+    run_on_processors(1, || {
+        for (seed, is_lost) in [(1, false), (2, true), (3, true)] {
+            let outcome = simulate(seed, &Scenario::draw(seed)).unwrap();
+            let began_ms = outcome.injected[0].span_ms.start;
+            let charges = outcome.history.replicas().filter(|(_, f)| matches!(f.deed, ReplicaEvent::TookCharge { .. }));
+            let took_ms = charges.filter_map(|(_, fact)| fact.t_ms.checked_sub(began_ms)).min().unwrap();
+            assert_eq!(took_ms < 380, is_lost, "seed {seed}: a node took charge after {took_ms} ms");
+        }
+    });
+}
+
 /// Row 44 of the failure catalogue.
 #[test]
 fn leader_with_dead_broker_connections_hands_over() {
