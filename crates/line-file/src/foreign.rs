@@ -1,6 +1,6 @@
 //! The messages with which a device that is not simulated reports its motions to a simulated kitchen.
 
-use std::sync::Arc;
+use std::ops::Deref;
 
 use serde::{Deserialize, Serialize};
 
@@ -67,8 +67,9 @@ pub trait Mirror {
     fn mirror(&self, fact: &ForeignFact);
 }
 
-impl<M: Mirror> Mirror for Arc<M> {
+/// Callers may pass any pointer to a world, as they could when `apply_to` named its type.
+impl<P: Deref<Target: Mirror>> Mirror for P {
     fn mirror(&self, fact: &ForeignFact) {
-        M::mirror(self, fact);
+        P::Target::mirror(self, fact);
     }
 }
