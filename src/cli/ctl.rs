@@ -174,7 +174,7 @@ pub async fn run(command: Command) -> ExitCode {
 }
 
 /// Runs the command and writes its output to `out`. A closed pipe (`| head`) is not an error.
-pub async fn execute(command: Command, out: Out<'_>) -> Result<(), Failure> {
+pub async fn execute(command: Command, out: &mut (dyn io::Write + Send)) -> Result<(), Failure> {
     let (done, note) = zone::follow_kitchen(Box::pin(dispatch(command, out))).await;
     note.into_iter().for_each(|note| eprintln!("{note}"));
     done
