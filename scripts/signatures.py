@@ -13,7 +13,9 @@ Item = dict[str, Any]
 
 
 def simplify(value: Any) -> Any:
-    """Drops what may change without a break: IDs, and the modules through which a type is named."""
+    """Drops what may change without a break: IDs, elided lifetimes, and the modules that lead to a type."""
+    if value == "'_":
+        return None
     if isinstance(value, dict):
         return {
             key: inner.split("::")[-1] if key == "path" else simplify(inner)
