@@ -14,7 +14,7 @@ use super::{Error, OrderRow, amend_order, id, json, text, to_json};
 /// Number of confirmed erasures that a restored kitchen is sent again.
 const REMEMBERED_MAX: usize = 500;
 
-/// The erasures that concern one kitchen. They are part of its row, so that an exchange needs no query for them.
+/// The erasures that concern one kitchen. They are read with its row, so that an exchange needs no query for them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Erasures {
@@ -60,7 +60,9 @@ pub(crate) async fn erase_on_request(
     remove_guest(connection, row).await?;
     amend_order(connection, row, format!("guest erased by {actor}"), wall).await?;
     for kitchen in list_past_kitchens(connection, &row.id).await?.iter().filter(|kitchen| Some(*kitchen) != done_in) {
-        let sql = "UPDATE kitchens SET stamp = stamp + 1 WHERE id = $1 RETURNING erasures";
+        let lock = sqlx::query("UPDATE kitchens SET stamp = stamp + 1 WHERE id = $1");
+        lock.bind(kitchen.as_str()).execute(&mut *connection).await?;
+        let sql = "SELECT COALESCE(erasures, '{}') AS erasures FROM kitchens LEFT JOIN kitchen_requests ON kitchen = id WHERE id = $1";
         let Some(found) = sqlx::query(sql).bind(kitchen.as_str()).fetch_optional(&mut *connection).await? else {
             continue;
         };
@@ -79,7 +81,8 @@ async fn list_past_kitchens(connection: &mut AnyConnection, order: &Id) -> Resul
 
 /// The caller has locked the kitchen's row, and changes its stamp.
 pub(crate) async fn save_erasures(connection: &mut AnyConnection, kitchen: &Id, all: &Erasures) -> Result<(), Error> {
-    let query = sqlx::query("UPDATE kitchens SET erasures = $1 WHERE id = $2");
-    query.bind(to_json(all)).bind(kitchen.as_str()).execute(connection).await?;
+    let sql = "INSERT INTO kitchen_requests (erasures, kitchen) VALUES ($1, $2) \
+               ON CONFLICT (kitchen) DO UPDATE SET erasures = excluded.erasures";
+    sqlx::query(sql).bind(to_json(all)).bind(kitchen.as_str()).execute(connection).await?;
     Ok(())
 }

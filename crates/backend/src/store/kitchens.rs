@@ -137,6 +137,17 @@ fn health_of(row: &AnyRow) -> Result<Option<KitchenHealth>, Error> {
     if report.is_empty() { Ok(None) } else { Ok(json::<Stored>(&report, "a kitchen's health")?.health) }
 }
 
+/// The query for `kitchen_of`, which leaves out retired kitchens.
+macro_rules! select_kitchens {
+    ($condition:literal) => {
+        concat!(
+            "SELECT kitchens.*, COALESCE(ordered_rules, 0) AS ordered_rules, COALESCE(erasures, '{}') AS erasures ",
+            "FROM kitchens LEFT JOIN kitchen_requests ON kitchen = id WHERE retired = 0 AND ",
+            $condition
+        )
+    };
+}
+
 fn kitchen_of(row: &AnyRow) -> Result<KitchenRow, Error> {
     let e6 = |column| sqlx::Row::try_get::<i64, _>(row, column);
     let registration = Registration {
@@ -173,8 +184,7 @@ impl Store {
     /// Returns all kitchens that are not retired.
     pub async fn kitchens(&self) -> Result<Vec<KitchenRow>, Error> {
         // Reports are large, so they are read in pages.
-        let (sql, mut all) =
-            ("SELECT * FROM kitchens WHERE id > $1 AND retired = 0 ORDER BY id LIMIT $2", Vec::<KitchenRow>::new());
+        let (sql, mut all) = (select_kitchens!("id > $1 ORDER BY id LIMIT $2"), Vec::<KitchenRow>::new());
         loop {
             let after = all.last().map_or("", |row| row.registration.id.as_str());
             let rows = sqlx::query(sql).bind(after).bind(PAGE_ROWS as i64).fetch_all(&self.read).await?;
@@ -216,7 +226,7 @@ impl Store {
 
 /// Reads one kitchen within a transaction, unless it is retired.
 pub(crate) async fn kitchen_in(connection: &mut AnyConnection, kitchen: &Id) -> Result<Option<KitchenRow>, Error> {
-    let sql = "SELECT * FROM kitchens WHERE id = $1 AND retired = 0";
+    let sql = select_kitchens!("id = $1");
     sqlx::query(sql).bind(kitchen.as_str()).fetch_optional(connection).await?.as_ref().map(kitchen_of).transpose()
 }
 

@@ -12,15 +12,18 @@ pub(crate) async fn order_switches(
     entry: AuditEntry,
 ) -> Result<(), Error> {
     for (kitchen, rules) in orders {
-        let query = sqlx::query("UPDATE kitchens SET ordered_rules = $1, stamp = stamp + 1 WHERE id = $2");
-        query.bind(i64::from(rules)).bind(kitchen.as_str()).execute(&mut *connection).await?;
+        let query = sqlx::query("UPDATE kitchens SET stamp = stamp + 1 WHERE id = $1");
+        query.bind(kitchen.as_str()).execute(&mut *connection).await?;
+        let sql = "INSERT INTO kitchen_requests (ordered_rules, kitchen) VALUES ($1, $2) \
+                   ON CONFLICT (kitchen) DO UPDATE SET ordered_rules = excluded.ordered_rules";
+        sqlx::query(sql).bind(i64::from(rules)).bind(kitchen.as_str()).execute(&mut *connection).await?;
     }
     add_audit(connection, &entry).await
 }
 
 /// An order must not outlive its switch. A kitchen that is restored from the kept backup would otherwise switch again by itself.
 pub(crate) async fn end_switch_order(connection: &mut AnyConnection, kitchen: &Id) -> Result<(), Error> {
-    let query = sqlx::query("UPDATE kitchens SET ordered_rules = 0 WHERE id = $1");
+    let query = sqlx::query("UPDATE kitchen_requests SET ordered_rules = 0 WHERE kitchen = $1");
     query.bind(kitchen.as_str()).execute(connection).await?;
     Ok(())
 }
