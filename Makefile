@@ -98,7 +98,7 @@ long-semver: deps ## Compare the public Rust items with those of the last releas
 	scripts/check-semver $(LAST_RELEASE)
 
 long-simulate: deps ## Simulate kitchens in virtual time: SEEDS=10000 FROM=0, or SEED=17 for a single run
-	SEEDS=$(SEEDS) $(TEST) $(if $(SEED),,--config .cargo/simulate.toml) --quiet --test simulation -- --nocapture every_order_ends
+	SEEDS=$(SEEDS) $(TEST) $(if $(SEED)$(filter-out file,$(origin SEEDS)),,--config .cargo/simulate.toml) --quiet --test simulation -- --nocapture every_order_ends
 
 long-layouts: deps ## Simulate each ready-made line with faults: SEEDS=1000 FROM=0, or SEED=17 for a single run
 	SEEDS=$(SEEDS) $(TEST) --quiet --test simulation -- --nocapture --test-threads 1 layouts::
