@@ -34,6 +34,7 @@ class Suite(NamedTuple):
     minutes: float
     watches: Sequence[str]
     shards: int = 1
+    alone: bool = False
     ci: str = ""
     tests: Sequence[str] = ()
     ignored: Sequence[str] = ()
@@ -48,7 +49,7 @@ class Suite(NamedTuple):
         paths = ["--", *self.watches, *ALWAYS_WATCHED]
         return (
             old is not None
-            and self == old._replace(minutes=self.minutes, ci=self.ci)
+            and self == old._replace(minutes=self.minutes, alone=self.alone, ci=self.ci)
             and self.list_recipes(run_git("show", f"{commit}:Makefile")) == self.list_recipes(read_makefile())
             and not run_git("diff", "--name-only", commit, *paths)
             and not run_git("ls-files", "--others", "--exclude-standard", *paths)
@@ -65,7 +66,7 @@ def read_makefile() -> str:
 
 
 def read_suite(name: str, keys: dict[str, Any]) -> Suite:
-    types: dict[str, Any] = {"command": str, "ci": str, "minutes": (int, float), "shards": int}
+    types: dict[str, Any] = {"command": str, "ci": str, "minutes": (int, float), "shards": int, "alone": bool}
     try:
         suite = Suite(name, **keys)
     except TypeError as error:

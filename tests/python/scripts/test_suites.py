@@ -21,7 +21,7 @@ TABLE = """
 a = { command = "make long-a", needs = [], minutes = 20, watches = ["a"], ci = "long" }
 b = { command = "record b", needs = [], minutes = 5, watches = ["b", "tests"], ci = "long" }
 b-drawn = { command = "record drawn $DRAWN", needs = [], minutes = 5, watches = ["b"] }
-parts = { command = "record part$SHARD of $SHARDS", needs = [], minutes = 60, watches = ["b"], shards = 2 }
+parts = { command = "record part$SHARD of $SHARDS", needs = [], minutes = 60, watches = ["b"], shards = 2, alone = true }
 rooted = { command = "record rooted", needs = ["root"], minutes = 1, watches = ["b"] }
 advisories = { command = "scripts/advisories", needs = [], minutes = 1, watches = ["."] }
 """
@@ -217,6 +217,18 @@ class SuitesTest(ProjectTest):
             self.wait_for_file("started")
             run.kill()
         self.assertIn("Another run is in progress", self.check("b", 1))
+
+    def test_runs_beside_each_other_keep_both_results(self):
+        self.write_program("a", WAITING_SUITE, "python3")
+        with self.start_command("scripts/suites --beside a") as run:
+            self.wait_for_file("started")
+            self.check("--beside b")
+            for arguments in ("--fresh b", "--beside parts"):
+                self.assertIn("Another run is in progress", self.check(arguments, 1))
+            (self.target / "started").unlink()
+            run.communicate(timeout=PATIENCE_SECONDS)
+        results = {name: entry["result"] for name, entry in self.read_results().items()}
+        self.assertEqual(results, {"a": "passed", "b": "passed", "b-drawn": "passed"})
 
     def test_drawn_seed_follows_commit_and_is_in_the_log(self):
         self.check("b")
