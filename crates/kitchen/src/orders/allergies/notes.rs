@@ -22,6 +22,9 @@ impl Order {
     /// Brings the allergy up to date with the items and the notes. Words that were once read stay, whatever becomes of their note.
     fn follow_notes(&mut self) {
         let items = self.list_items();
+        if self.allergy == Allergy::default() && self.note.is_empty() && items.iter().all(|item| item.note.is_empty()) {
+            return;
+        }
         self.allergy.align(&items);
         self.allergy.read_notes(&self.note, &items);
     }
