@@ -263,8 +263,8 @@ film-mujoco: mujoco-deps $(if $(PROGRAM),,build) ## Record that demo, and render
 mujoco-deps:
 	@$(if $(PROGRAM),,scripts/install-deps examples mujoco)
 
-film: build ## Record a demo, and generate the README's animation from it
-	python3 scripts/film/record.py $(TARGET)/debug/brigade $(TARGET)/film
+film: release-build ## Record a demo, and generate the README's animation from it
+	python3 scripts/film/record.py $(TARGET)/release/brigade $(TARGET)/film
 	python3 scripts/film/draw.py $(TARGET)/film docs/images/failover.svg
 
 ## Benchmarks

@@ -33,7 +33,7 @@ def draw_headlines(story):
     headlines = [
         (0, KILL, WHITE, "One of three nodes leads the kitchen"),
         (KILL, TAKEOVER, RED, "The leader is killed. The robots keep cooking"),
-        (TAKEOVER, END - 3.5, GREEN, f"Node {story.successor} takes over after {story.failover_ms / 1000:.1f} seconds"),
+        (TAKEOVER, END - 3.5, GREEN, f"Node {story.successor} takes over after {story.failover_ms:.0f} ms"),
         (END - 3.5, inf, WHITE, "No pizza is lost, burnt or made twice"),
     ]
     shown = (show(start, end, text(words, 0, 50, 28, colour, font_weight=700)) for start, end, colour, words in headlines)
