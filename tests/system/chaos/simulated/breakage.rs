@@ -15,6 +15,8 @@ use super::{read, run_on_processors, sweep};
 const DEFAULT_STEP: u64 = 41;
 /// Long enough for each limit, and for a node to be named.
 const SHORT_MS: u64 = 12_000;
+/// A task that cooking does not need is reported once it is 10 s late, and its turns can be 5 s apart.
+const STALL_MS: u64 = 17_000;
 /// Long enough for a hanging process to end. That is tried only on the leader, which has every task.
 const LONG_MS: u64 = 27_000;
 /// Time after which two faulty nodes must have turned every headline red, unless the kitchen still cooks.
@@ -118,7 +120,11 @@ fn list_tasks() -> [BTreeSet<Task>; 2] {
 impl Case {
     fn run(&self, seed: u64) -> Result<(&'static str, Outcome)> {
         let is_alone = self.targets.len() == 1;
-        let length_ms = if self.kind.is_hang() && self.targets == [Target::Leader] { LONG_MS } else { SHORT_MS };
+        let length_ms = match self.kind {
+            kind if kind.is_hang() && self.targets == [Target::Leader] => LONG_MS,
+            Kind::Task { mishap: Mishap::Stall, .. } if is_alone => STALL_MS,
+            _ => SHORT_MS,
+        };
         let place = |target: &Target| Fault { kind: self.kind, target: *target, span_ms: 2_000..2_000 + length_ms };
         let scenario = Scenario { site: SITE, faults: self.targets.iter().map(place).collect(), goal: None };
         let mut outcome = simulate(seed, &scenario)?;
