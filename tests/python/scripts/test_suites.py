@@ -21,7 +21,12 @@ TABLE = """
 a = { command = "make long-a", needs = [], minutes = 20, watches = ["a"], ci = "long" }
 b = { command = "record b", needs = [], minutes = 5, watches = ["b", "tests"], ci = "long" }
 b-drawn = { command = "record drawn $DRAWN", needs = [], minutes = 5, watches = ["b"] }
-parts = { command = "record part$SHARD of $SHARDS", needs = [], minutes = 60, watches = ["b"], shards = 2, alone = true }
+parts.command = "record part$SHARD of $SHARDS"
+parts.needs = []
+parts.minutes = 60
+parts.watches = ["b"]
+parts.shards = 2
+parts.alone = true
 rooted = { command = "record rooted", needs = ["root"], minutes = 1, watches = ["b"] }
 advisories = { command = "scripts/advisories", needs = [], minutes = 1, watches = ["."] }
 """
