@@ -210,20 +210,19 @@ def test_price_changes_without_loss_and_removed_allergen_reaches_staff(chain, of
     inspect(office, "office-from-kitchen")
     office.click(".entries [data-id=funghi]")
     office.fill("form.entry [name=price]", "12.90")
-    office.check("form.entry [value=milk]")
-    office.get_by_role("button", name="It is free of all of these").click()
+    office.check("form.entry [value=celery]")
     expect(review()).not_to_contain_text("no longer")
     save()
     price = {"amount": 1290, "currency": "EUR"}
     wait_until("the price has changed", lambda: read("kitchen2")["menu"]["funghi"].get("price") == price)
-    assert read("kitchen2")["menu"]["funghi"] == before | {"price": price, "allergens": ["milk"]}
-    wait_until("the other kitchen has it too", lambda: read("kitchen1")["menu"]["funghi"]["allergens"])
+    assert read("kitchen2")["menu"]["funghi"] == before | {"price": price, "allergens": ["celery", "gluten", "milk"]}
+    wait_until("the other kitchen has it too", lambda: "celery" in read("kitchen1")["menu"]["funghi"]["allergens"])
 
-    office.uncheck("form.entry [value=milk]")
-    expect(review()).to_contain_text("Funghi (kitchen1, kitchen2): the allergen milk is no longer declared")
+    office.uncheck("form.entry [value=celery]")
+    expect(review()).to_contain_text("Funghi (kitchen1, kitchen2): the allergen celery is no longer declared")
     inspect(office, "office-loss")
     save()
-    wait_until("staff are asked", lambda: "removed the allergen milk" in json.dumps(read("kitchen1")["overview"]))
+    wait_until("staff are asked", lambda: "removed the allergen celery" in json.dumps(read("kitchen1")["overview"]))
 
 
 def test_refused_import_is_retried_and_removed(chain, office):
