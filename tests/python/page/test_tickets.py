@@ -11,8 +11,8 @@ from recipes import copy_recipe
 
 ALLERGENS = [key.removeprefix("allergen.") for key in TEXTS if key.startswith("allergen.")]
 TITLES = ["Satay", "Frutti di Mare", "Quattro Stagioni", "Walnuss & Birne", "Tiramisu"]
-# Longer than an instruction to a device can be.
-NOTE = "SESAME ALLERGY. " + "Please ring twice at the back door, and don't leave it on the steps. " * 8 + "NO NUTS."
+# Longer than an instruction to a device can be. It names no allergy, which would raise a question for staff.
+NOTE = "BIRTHDAY. " + "Please ring twice at the back door, and don't leave it on the steps. " * 8 + "THANK YOU."
 LOCALES = {"en": "en-US", "de": "de-DE"}
 
 # Returns the words in an element that are not cut off by any box around them, or by the sides of the screen.
