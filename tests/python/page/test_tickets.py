@@ -11,7 +11,7 @@ from recipes import copy_recipe
 
 ALLERGENS = [key.removeprefix("allergen.") for key in TEXTS if key.startswith("allergen.")]
 TITLES = ["Satay", "Frutti di Mare", "Quattro Stagioni", "Walnuss & Birne", "Tiramisu"]
-# Longer than an instruction to a device can be. It names no allergy, which would raise a question for staff.
+# Longer than an instruction to a device can be. An allergy in it would raise a question and block the order.
 NOTE = "BIRTHDAY. " + "Please ring twice at the back door, and don't leave it on the steps. " * 8 + "THANK YOU."
 LOCALES = {"en": "en-US", "de": "de-DE"}
 
