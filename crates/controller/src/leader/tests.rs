@@ -413,6 +413,17 @@ fn state_with_lower_revision_is_ignored() {
     assert_eq!(scene.memory.reports[&robot()].rev, 5);
 }
 
+/// Row 76 of the failure catalogue.
+#[test]
+fn state_of_new_boot_counts_only_after_its_heartbeat() {
+    let mut scene = Scene::new();
+    let state = State { boot: BOOT + 1, ..scene.state(1) };
+    assert_eq!(scene.read("robot1", Leaf::State, &state, false), MessageAction::Nothing);
+    scene.read("robot1", Leaf::Hb, &Heartbeat { boot: BOOT + 1, seq: 1, rev: 1, up_ms: 5 }, false);
+    assert_eq!(questions(&scene.due(2_000)), ["robot1 state.get"]);
+    assert!(matches!(scene.read("robot1", Leaf::State, &state, false), MessageAction::Record(_)));
+}
+
 #[test]
 fn unchanged_state_only_updates_revision() {
     let mut scene = Scene::new();
