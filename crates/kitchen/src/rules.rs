@@ -400,6 +400,8 @@ predicates! {
     recalls_pizzas: Self::UNATTENDED_RECOVERY,
     /// A robot discards its pizza after a restart or a quarantine too, but only a limited number of times.
     limits_discards: Self::UNATTENDED_RECOVERY,
+    /// A topping line is emptied after a failed task, because the order of its pizzas is in doubt.
+    clears_lines_in_doubt: Self::UNATTENDED_RECOVERY,
     /// A robot that has failed is benched only for its own trial pizza, and only for a while.
     ends_probations: Self::UNATTENDED_RECOVERY,
     /// A silent or restarting robot gets time to return before a person is asked to empty an oven.

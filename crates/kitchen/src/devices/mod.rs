@@ -52,7 +52,9 @@ pub(crate) use ovens::temperature::{
 pub(crate) use paths::{find_available_paths, find_paths, has_layout};
 pub(crate) use pauses::{Pauses, forget_pauses};
 pub(crate) use reports::{record_facts, record_report, resume_found_pizza};
-pub(crate) use topping_line::{enter_line, is_behind_another, is_out_of_order, measure_until_entry, restart_interval};
+pub(crate) use topping_line::{
+    clear_line_in_doubt, enter_line, is_behind_another, is_out_of_order, measure_until_entry, restart_interval,
+};
 
 use crate::DeviceId;
 use crate::table::{Table, owns_rows};

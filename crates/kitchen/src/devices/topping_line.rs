@@ -2,8 +2,12 @@
 //!
 //! As on a conveyor oven, a lane identifies a pizza, not a position. Only the pizza that started first can be taken from the line's end.
 
-use crate::device::LaneState;
-use crate::{Attempt, AttemptId, Content, Device, DeviceId, Job, Kitchen, Millis, Place};
+use super::health::discipline;
+use crate::device::{LaneState, Recovery};
+use crate::message::DeviceReason;
+use crate::{
+    Attempt, AttemptId, Content, Device, DeviceId, DiscardReason, Job, Kitchen, Millis, Outcome, PizzaId, Place, orders,
+};
 
 fn find_line<'k>(kitchen: &'k Kitchen, id: &DeviceId) -> Option<&'k Device> {
     kitchen.devices.get(id).filter(|device| device.facts.layout.interval_ms > 0)
@@ -22,6 +26,34 @@ pub(crate) fn restart_interval(kitchen: &mut Kitchen, attempt: AttemptId, id: &D
     if let Some(line) = find_line(kitchen, id).filter(|_| attempt.task.job == Job::Prep) {
         let free_at = kitchen.now() + line.facts.layout.interval_ms;
         kitchen.devices.get_mut(id).expect("it was looked up above").entry_free_at = free_at;
+    }
+}
+
+/// Has a line emptied after one of its tasks has failed, and remakes the pizzas behind that task's. Since rules version 11.
+///
+/// A line without sensors still lists a pizza that has fallen off. Its discard would then take the next pizza, and each later one would go
+/// to the wrong guest. A line that is cleared starts nothing until it is empty, so it ends up right whether the pizza is there or not.
+pub(crate) fn clear_line_in_doubt(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
+    let Some(line) = find_line(kitchen, &attempt.device).filter(|_| kitchen.rules().clears_lines_in_doubt()) else {
+        return;
+    };
+    let has_failed = match outcome {
+        Outcome::Failed(code) => code != "CANCELLED",
+        Outcome::Vanished(_) => true,
+        Outcome::Succeeded(_) | Outcome::NotStarted(_) => false,
+    };
+    let Some(own) = kitchen.devices.lane(attempt.lane()).filter(|lane| has_failed && lane.content.is_some()) else {
+        return;
+    };
+    let is_behind = |place: &Place| {
+        place.device == line.id && line.lanes.get(&place.lane).is_some_and(|lane| lane.entered_at > own.entered_at)
+    };
+    let behind: Vec<PizzaId> =
+        kitchen.pizzas.list_active().filter(|pizza| pizza.place().is_some_and(is_behind)).map(|it| it.id).collect();
+    kitchen.devices.get_mut(&attempt.device).expect("it was looked up above").recovery = Recovery::Clearing;
+    discipline::announce_change(kitchen, &attempt.device, DeviceReason::LineInDoubt);
+    for pizza in behind {
+        orders::discard(kitchen, pizza, DiscardReason::Lost, true);
     }
 }
 

@@ -51,6 +51,8 @@ pub(crate) enum DeviceReason {
     QuarantineEnded,
     #[error("it had finished its task in time")]
     BlameWithdrawn,
+    #[error("it is emptied, because a pizza may have fallen off it")]
+    LineInDoubt,
     #[error("it is too cold")]
     TooCold,
     #[error("it is no longer preheating")]

@@ -97,6 +97,7 @@ pub(crate) fn end_attempt(kitchen: &mut Kitchen, id: AttemptId, outcome: &Outcom
     if let Some(claim) = claim {
         disputes::settle_claim(kitchen, &attempt, claim);
     }
+    devices::clear_line_in_doubt(kitchen, &attempt, outcome);
     devices::count_discard(kitchen, &attempt, outcome);
     devices::recall_loaded_pizza(kitchen, &attempt, outcome);
     disputes::check_discarded_load(kitchen, &attempt, outcome);

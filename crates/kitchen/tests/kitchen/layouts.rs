@@ -154,6 +154,23 @@ fn topping_line_keeps_its_interval_and_order() {
     assert!(times.windows(2).all(|pair| pair[1].0 >= pair[0].0 + 3_000 && pair[1].1 > pair[0].1), "{times:?}");
 }
 
+/// Row 77 of the failure catalogue. The line still lists the pizza, so the kitchen can't know whether it is there.
+#[test]
+fn topping_line_is_emptied_after_failed_task() {
+    let mut line = Line::new(0, 4, 2, 0);
+    line.place("toppings", BeforeOven, 4, "prep discard", json!({ "interval_ms": 3_000 }));
+    line.place("cook", Human, 1, "unload load discard", json!({}));
+    line.request(Command::PutRecipe { recipe: Recipe { prep_ms: 15_000, ..quick("rich", Gate::None) } });
+    line.order("o", &["rich"; 4]);
+    line.until("the first pizza is about to fail", |line| line.count_in(PizzaState::Prepping) == 3);
+    line.device("toppings").faults.fail = 1;
+    line.until("the line is stopped", |line| line.count_in(PizzaState::Prepping) == 0);
+    line.until("the line starts again", |line| line.count_in(PizzaState::Prepping) > 0);
+    assert!(line.known("toppings").lanes.values().filter(|lane| !lane.is_free()).count() <= 1);
+    assert_eq!(line.questions(), []);
+    assert_eq!(line.await_order(), [DiscardReason::Dropped, DiscardReason::Lost, DiscardReason::Lost]);
+}
+
 #[test]
 fn cancelling_an_order_cancels_its_pick() {
     let mut line = Line::new(0, 1, 1, 0);
