@@ -2,7 +2,7 @@
 
 use brigade_device_sim::sim::{Faults, Grip};
 use brigade_kitchen::DeviceKind;
-use brigade_kitchen::Millis;
+use brigade_kitchen::{Millis, Rules};
 
 use crate::agenda::Event;
 use crate::bus::NetworkFaults;
@@ -225,8 +225,12 @@ impl Simulation {
                 self.cook_away_until = self.now + self.chance.between(60_000, 600_000);
             }
             11 => {
-                self.seen.count("late sensors");
                 let lag_ms = self.chance.between(100, 2_500);
+                // The first rules take a late sensor for a lost pizza, and some kitchens are never upgraded.
+                if self.nodes.iter().all(|node| node.kitchen.rules() < Rules::LATE_SENSORS) {
+                    return;
+                }
+                self.seen.count("late sensors");
                 self.trace.note(|| format!("!! the sensors of {} are {lag_ms} ms late", self.devices[device].id));
                 self.devices[device].knobs.delay_sensors(lag_ms);
             }
