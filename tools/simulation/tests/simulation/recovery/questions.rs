@@ -41,6 +41,8 @@ impl Loss {
         // A lock covers the whole oven, and one that has failed or restarted must be empty for its self-test.
         let is_sound_deck = device.can(Action::Bake)
             && device.conveyor.is_none()
+            // An oven can't change its program around a pizza.
+            && (device.changeover_ms == 0 || !is_occupied(shift, place))
             && shift.sim.read_kitchen().find_clearance(&device.id) != Clearance::Given
             && shift.sim.read_kitchen().device(&device.id).is_some_and(|oven| oven.is_up());
         let is_left = |&lane: &u8| !self.slots.contains(&Place { device: device.id.clone(), lane });
