@@ -15,6 +15,7 @@ from inspection import PHONE, TABLET, inspect  # noqa: E402
 from pages import (  # noqa: E402
     IS_LIVE,
     confirm_dialog,
+    fill_dialog,
     find_launch_options,
     open_page,
     scan_code,
@@ -81,7 +82,8 @@ def page_opened_by_name_tests_alerts_and_outlives_its_box(network):
         boxes[0].stop()
         wait_for(page, f"{IS_LIVE} && !/local|{boxes[0].address}/.test(brigade.link.at)")
         page.get_by_role("button", name="Test alerts").click()
-        confirm_dialog(page)
+        fill_dialog(page).locator("[type=submit]").click()
+        expect(page.locator("#dialog [role=alert]")).to_contain_text("node 1 was not tested")
         phone.wait_for("/kitchen", "kitchen.test")
         assert page.evaluate("location.hostname") == "main-street.local"
         shoot(page, "named-after-failover", is_whole=True)

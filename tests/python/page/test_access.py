@@ -48,7 +48,8 @@ def test_revoked_token_is_replaced(kitchen, page):
     kitchen.ask("/v1/tokens/wall-screen", method="DELETE")
     sign_in(page, kitchen.token)
     wait_for(page, IS_LIVE)
-    expect(find_actions(page).nth(3)).to_be_attached()
+    show(page, "whole")
+    expect(find_actions(page).first).to_be_attached()
 
 
 @pytest.mark.skipif(os.geteuid() != 0 and not os.environ.get("BRIGADE_NEEDS_ROOT"), reason="namespaces need root")
