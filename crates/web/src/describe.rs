@@ -89,6 +89,7 @@ pub fn complete_with<K: ProblemKind>(
     crate::nulls::allow_in_requests(&mut description);
     amend(&mut description);
     correct_unsigned_integers(&mut description);
+    remove_object_defaults(&mut description["components"]["schemas"]);
     distribute_shared_fields(&mut description["components"]["schemas"]);
     share_problem_responses(&mut description);
     remove_unnamed_licence(&mut description);
@@ -204,6 +205,18 @@ fn correct_unsigned_integers(schema: &mut Value) {
         members.values_mut().for_each(correct_unsigned_integers);
     } else if let Value::Array(items) = schema {
         items.iter_mut().for_each(correct_unsigned_integers);
+    }
+}
+
+/// Removes the default of each field that refers to an object's schema. openapi-python-client omits a schema with such a field.
+fn remove_object_defaults(schema: &mut Value) {
+    if let Value::Object(members) = schema {
+        if members.contains_key("oneOf") && members.get("default").is_some_and(Value::is_object) {
+            members.remove("default");
+        }
+        members.values_mut().for_each(remove_object_defaults);
+    } else if let Value::Array(items) = schema {
+        items.iter_mut().for_each(remove_object_defaults);
     }
 }
 
