@@ -45,7 +45,8 @@ const CHANGED = /^(not-(now|ready|on-menu)|\w+-(state|ended|changed)|unknown-(?!
 /** Returns the text for an RFC 9457 problem document. Only invalid input is shown with the API's English details, which name the field. */
 export function describeProblem({ type = "", status, detail }) {
   const name = type.split(":").at(-1);
-  return texts[`problem.${name}`] ?? t(CHANGED.test(name) ? "problem.changed" : status >= 500 || status === 409 || status === 429 ? "problem.unavailable" : "problem.other", { detail });
+  if (`problem.${name}` in texts) return t(`problem.${name}`, { detail });
+  return t(CHANGED.test(name) ? "problem.changed" : status >= 500 || status === 409 || status === 429 ? "problem.unavailable" : "problem.other", { detail });
 }
 
 /** Returns the text of a message from the API. An old message loses its variant, because robots may since have been sent to the station. */

@@ -83,7 +83,7 @@ def page_opened_by_name_tests_alerts_and_outlives_its_box(network):
         wait_for(page, f"{IS_LIVE} && !/local|{boxes[0].address}/.test(brigade.link.at)")
         page.get_by_role("button", name="Test alerts").click()
         fill_dialog(page).locator("[type=submit]").click()
-        expect(page.locator("#dialog [role=alert]")).to_contain_text("node 1 was not tested")
+        expect(page.locator("#dialog [role=alert]")).to_contain_text("was delivered. (node 1 was not tested")
         phone.wait_for("/kitchen", "kitchen.test")
         assert page.evaluate("location.hostname") == "main-street.local"
         shoot(page, "named-after-failover", is_whole=True)
