@@ -38,7 +38,10 @@ def run(schemathesis, url, token, seconds, seed, *options):
     # Use a temporary working directory, because Schemathesis writes files to it.
     with tempfile.TemporaryDirectory() as folder:
         environment = {**os.environ, "SCHEMATHESIS_HOOKS": "checks", "PYTHONPATH": HERE, "BRIGADE_TEST_TOKEN": token}
-        return subprocess.run(command, cwd=folder, env=environment, check=False).returncode == 0
+        done = subprocess.run(command, cwd=folder, env=environment, check=False, stdout=subprocess.PIPE, text=True)
+    print(done.stdout, flush=True)
+    # Schemathesis succeeds even if the time was up before a phase could begin.
+    return done.returncode == 0 and "No tests were run" not in done.stdout
 
 
 class Undo:
