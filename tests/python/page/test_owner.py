@@ -94,7 +94,8 @@ def test_stock_settings_and_hours_are_saved(kitchen, page):
 
 @pytest.mark.parametrize(("typed", "grams"), [("8", 8000), ("2.5", 2500), ("1.001", 1001)])
 def test_kilograms_are_stored_in_grams_of_recipe(kitchen, visit, typed, grams):
-    copy_recipe(kitchen, "margherita", uses={"ricotta": 120})
+    # No order of the demo has this dish, so nothing takes from the count.
+    copy_recipe(kitchen, "bianca", uses={"ricotta": 120})
     page = visit(kitchen, "setup")
     row = page.locator("#setup tr", has=page.locator("[data-id=ricotta]"))
     row.get_by_label("Counted").fill(typed)
