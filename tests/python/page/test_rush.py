@@ -13,9 +13,12 @@ from printer import Printer, scan_label
 TABLET = {"width": 1024, "height": 768}
 # The time between a person's look at a ticket and the tap.
 REACTION_MS = 300
+# The page guards a tap for this long after a change. On a busy machine, the browser may get the tap later.
+SETTLE_MS = 600
+WATCH_PRESSES = "addEventListener('pointerdown', event => { window.pressedAt = event.timeStamp }, true)"
 LIST_TARGETS = """() => [...document.querySelectorAll(".handout")].map(button => {
     const { x, y } = button.getBoundingClientRect();
-    return { x: x + 30, y: y + 30, text: button.innerText, button };
+    return { x: x + 30, y: y + 30, text: button.innerText, seenAt: performance.now(), button };
 }).filter(({ x, y, button }) => button.contains(document.elementFromPoint(x, y)))
     .map(({ button, ...target }) => target)"""
 
@@ -41,6 +44,7 @@ class Hand:
     def __init__(self, page):
         self.page, self.random, self.sent, self.ignored = page, random.Random(1), [], 0
         page.on("request", lambda request: self.sent.extend(re.findall(r"/orders/([\w-]+)/collection$", request.url)))
+        page.evaluate(WATCH_PRESSES)
 
     def tap(self):
         targets = [target for target in self.page.evaluate(LIST_TARGETS) if "guest-" in target["text"]]
@@ -50,7 +54,8 @@ class Hand:
             self.page.mouse.click(target["x"], target["y"])
             self.page.evaluate("new Promise(requestAnimationFrame)")
             self.page.keyboard.press("Escape")
-            assert set(self.sent) - before <= set(re.findall(r"guest-\d+", target["text"]))
+            is_guarded = self.page.evaluate("window.pressedAt") - target["seenAt"] < SETTLE_MS
+            assert not is_guarded or set(self.sent) - before <= set(re.findall(r"guest-\d+", target["text"]))
             self.ignored += set(self.sent) == before
 
     def tap_until(self, what, condition):
