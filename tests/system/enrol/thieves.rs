@@ -223,12 +223,14 @@ fn stolen_broker_can_forge_reports_and_collect_leases_in_advance() {
     let site = Site::with_stolen_broker();
     let _kitchen = site.open_kitchen(BrokerKind::Mosquitto);
     let mut thief = site.connect_evil(&["robot1/lease"]);
-    wait_for("a lease for a future heartbeat", || {
+    let boot = wait_for("a lease for a future heartbeat", || {
         let (lease, _) = site.wait_for_message(&mut thief, |_| true);
         site.send(&thief, "robot1/hb", json!({ "b": lease["b"], "s": 9_999, "r": 1, "up": 1 }).to_string());
-        (lease["s"] == 9_999).then_some(())
+        (lease["s"] == 9_999).then(|| lease["b"].clone())
     });
-    site.send(&thief, "robot1/state", forge_state(1, 0, true));
+    let mut state: serde_json::Value = serde_json::from_str(&forge_state(1_000_000, 0, true)).unwrap();
+    state["boot"] = boot;
+    site.send(&thief, "robot1/state", state.to_string());
     site.wait_for_incident("emergency_stop");
 }
 
