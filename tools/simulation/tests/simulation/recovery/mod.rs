@@ -173,8 +173,12 @@ fn run_power_cut(setups: &[Setup], seed: u64, is_shown: bool) -> Outcome {
         shift.sim.repair_later(Fault::NoPower(device), 3_000, 10_000);
     }
     let cut_at = shift.sim.now;
+    let mut back_at = cut_at;
     while !shift.step_with_backlog().iter().any(|it| it.event == "started" && it.op.as_deref() == Some("prep")) {
-        if !shift.is_before(cut_at + 63_000) {
+        if shift.sim.devices[..shift.sim.count_installed()].iter().any(|device| device.running.is_none()) {
+            back_at = shift.sim.now;
+        }
+        if !shift.is_before(back_at + 60_000) {
             shift.sim.fail("no pizza was started within a minute of the power's return".to_owned());
             break;
         }
