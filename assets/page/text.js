@@ -42,7 +42,7 @@ export const capital = text => text.charAt(0).toUpperCase() + text.slice(1);
 /** Problem types that occur when the page acts on outdated data. */
 const CHANGED = /^(not-(now|ready|on-menu)|\w+-(state|ended|changed)|unknown-(?!field|route).*|no-such-.*|nothing-to-remake)$/;
 
-/** Returns the text for an RFC 9457 problem document. Only invalid input is shown with the API's English details, which name the field. */
+/** Returns the text for an RFC 9457 problem document. The API's English details appear only in a text that has `{detail}`. */
 export function describeProblem({ type = "", status, detail }) {
   const name = type.split(":").at(-1);
   if (`problem.${name}` in texts) return t(`problem.${name}`, { detail });

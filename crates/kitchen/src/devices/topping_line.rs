@@ -29,10 +29,10 @@ pub(crate) fn restart_interval(kitchen: &mut Kitchen, attempt: AttemptId, id: &D
     }
 }
 
-/// Has a line emptied after one of its tasks has failed, and remakes the pizzas behind that task's. Since rules version 11.
+/// After a failed task on a line, remakes the pizzas behind the failed one, and starts to clear the line. Since rules version 11.
 ///
 /// A line without sensors still lists a pizza that has fallen off. Its discard would then take the next pizza, and each later one would go
-/// to the wrong guest. A line that is cleared starts nothing until it is empty, so it ends up right whether the pizza is there or not.
+/// to the wrong guest. Clearing is safe whether the pizza is there or not, because the line starts nothing until it is empty.
 pub(crate) fn clear_line_in_doubt(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
     let Some(line) = find_line(kitchen, &attempt.device).filter(|_| kitchen.rules().clears_lines_in_doubt()) else {
         return;

@@ -48,7 +48,7 @@ impl Losses {
             };
             self.undelivered.extend(is_undelivered.then(|| id.clone()));
             self.cut_off.extend(sites.iter().any(was_cut).then(|| id.clone()));
-            // Another restore since the backup has changed the row too, but has left it an old time.
+            // An earlier restore may have replaced the row since this backup was taken. `changed_wall` does not show that.
             let was_replaced = self.forgotten_by_backend.get(id).is_some_and(|at| *at >= restore.backed_up_at);
             if was_replaced || has_changed_since(row, restore) {
                 self.forgotten_by_backend.insert(id.clone(), restore.at);

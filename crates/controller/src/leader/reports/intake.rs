@@ -72,8 +72,8 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
     // An unknown device must send its `facts` message first. The controller requests that message when it receives a heartbeat from the
     // device.
     let Some(known) = kitchen.device(device) else { return MessageAction::Nothing };
-    // A new boot ends every task of the device, but its state could be a delayed one from a boot that the kitchen has missed. So it counts
-    // only while the heartbeats come from that boot. `dispatch` then asks for the state again.
+    // A new boot ends every task of the device, but this state may be a delayed one from an old boot that the kitchen never saw.
+    // Ignore it while the heartbeats come from another boot. If the boot is really new, its heartbeat makes `dispatch` ask again.
     let is_new_boot = known.boot.is_some_and(|boot| boot != state.boot) && !known.former_boots.contains(&state.boot);
     if is_new_boot && memory.pulses.get(device).is_some_and(|pulse| pulse.boot != state.boot) {
         return MessageAction::Nothing;

@@ -70,7 +70,7 @@ fn compare_output(shift: &mut Shift, loss: &Loss, mut round: Round) -> Result<()
     let keeps_up = |(own, fresh): (&Output, &Output)| {
         own.pizzas >= fresh.pizzas && 100 * own.pizzas as u64 * fresh.ms >= GOAL_PCT * fresh.pizzas as u64 * own.ms
     };
-    // On a healthy line with two programs, near ties in the schedule make one rush a fifth longer than another.
+    // On a line with two programs, the same rush can take a fifth longer in one run than in another. So measure a slow one again.
     let is_only_rush_slow = round[2].pizzas >= fresh[2].pizzas && !keeps_up((&round[2], &fresh[2]));
     if is_only_rush_slow {
         round[2] = shift.measure_round()[2];
