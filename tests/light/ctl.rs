@@ -32,6 +32,20 @@ fn top_once_prints_single_screen() {
     kitchen.assert_well();
 }
 
+/// To erase a regular guest, staff need every order of that guest.
+#[test]
+fn find_lists_more_matches_than_fit_on_one_page() {
+    let kitchen = Kitchen::open().with_devices();
+    let api = kitchen.api();
+    for number in 0..60 {
+        let id = format!("order-{number}");
+        let placed = ctl(&api, &["orders", "place", "--recipe", "margherita", "--id", &id, "--phone", "0171 2345678"]);
+        assert_eq!(placed.code(), 0, "{}", placed.stderr);
+        ctl(&api, &["orders", "cancel", &id, "--yes"]);
+    }
+    assert_eq!(ctl(&api, &["orders", "find", "2345678"]).stdout.matches("order-").count(), 60);
+}
+
 #[test]
 fn menu_and_settings_can_be_shown_and_replaced() {
     let mut kitchen = Kitchen::open();

@@ -239,7 +239,7 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
     }
 }
 
-/// Returns the newest matches as one page. Each request searches only a part of the orders.
+/// Returns all matches as one page. Each request searches only a part of the orders.
 async fn find_orders(session: &Session, words: &str) -> Result<Value, Failure> {
     let mut found = Vec::new();
     let mut cursor = String::new();
@@ -247,8 +247,8 @@ async fn find_orders(session: &Session, words: &str) -> Result<Value, Failure> {
         let page = session.client.get(&format!("/v1/orders?search={}{cursor}", escape(words))).await?;
         found.extend(page["items"].as_array().into_iter().flatten().cloned());
         match page["next"].as_str() {
-            Some(next) if found.len() < LIMIT as usize => cursor = format!("&cursor={}", escape(next)),
-            _ => return Ok(json!({ "items": found, "next": null })),
+            Some(next) => cursor = format!("&cursor={}", escape(next)),
+            None => return Ok(json!({ "items": found, "next": null })),
         }
     }
 }
