@@ -208,10 +208,11 @@ fn correct_unsigned_integers(schema: &mut Value) {
     }
 }
 
-/// Removes the default of each field that refers to an object's schema. openapi-python-client omits a schema with such a field.
+/// Removes each default that is an object from nullable fields. openapi-python-client omits a schema with such a field.
 fn remove_object_defaults(schema: &mut Value) {
     if let Value::Object(members) = schema {
-        if members.contains_key("oneOf") && members.get("default").is_some_and(Value::is_object) {
+        let is_nullable = members.contains_key("oneOf") || members.get("type").is_some_and(Value::is_array);
+        if is_nullable && members.get("default").is_some_and(Value::is_object) {
             members.remove("default");
         }
         members.values_mut().for_each(remove_object_defaults);

@@ -100,10 +100,6 @@ impl Requests {
 fn make_nullable(schema: &mut Value) {
     let Some(keywords) = schema.as_object_mut() else { return };
     let absent = json!({ "type": "null" });
-    // openapi-python-client omits a schema with a nullable map that has a default, and the operations that use it.
-    if keywords.get("default").is_some_and(|default| *default == json!({})) {
-        keywords.remove("default");
-    }
     if let Some(target) = keywords.remove("$ref") {
         keywords.insert("oneOf".to_owned(), json!([absent, { "$ref": target }]));
     } else if let Some(Value::Array(forms)) = keywords.get_mut("oneOf") {
