@@ -135,12 +135,17 @@ fn lost_path_takes_its_devices_and_dishes_out_of_service() {
     assert_eq!(line.kitchen().current_limit().unwrap().milli_per_hour, 150_000);
 }
 
-#[test]
-fn topping_line_keeps_its_interval_and_order() {
+fn build_topping_line() -> Line {
     let mut line = Line::new(0, 4, 2, 0);
     line.place("toppings", BeforeOven, 4, "prep discard", json!({ "interval_ms": 3_000 }));
     line.place("cook", Human, 1, "unload load discard", json!({}));
     line.request(Command::PutRecipe { recipe: Recipe { prep_ms: 15_000, ..quick("rich", Gate::None) } });
+    line
+}
+
+#[test]
+fn topping_line_keeps_its_interval_and_order() {
+    let mut line = build_topping_line();
     line.order("o", &["rich", "plain", "rich", "plain", "rich", "rich"]);
     line.until("several pizzas are in progress", |line| line.count_in(PizzaState::Prepping) > 1);
     assert_eq!(line.await_order(), []);
@@ -157,10 +162,7 @@ fn topping_line_keeps_its_interval_and_order() {
 /// Row 77 of the failure catalogue. The line still lists the pizza, so the kitchen can't know whether it is there.
 #[test]
 fn topping_line_is_emptied_after_failed_task() {
-    let mut line = Line::new(0, 4, 2, 0);
-    line.place("toppings", BeforeOven, 4, "prep discard", json!({ "interval_ms": 3_000 }));
-    line.place("cook", Human, 1, "unload load discard", json!({}));
-    line.request(Command::PutRecipe { recipe: Recipe { prep_ms: 15_000, ..quick("rich", Gate::None) } });
+    let mut line = build_topping_line();
     line.order("o", &["rich"; 4]);
     line.until("the first pizza is about to fail", |line| line.count_in(PizzaState::Prepping) == 3);
     line.device("toppings").faults.fail = 1;
