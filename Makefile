@@ -142,7 +142,7 @@ long-fleet: deps ## Run three kitchens with a main backend, and make processes a
 	FLEET_ORDERS=$(ORDERS) FLEET_SEED=$(SEED) FLEET_POLLED=$(POLLED) $(TEST) --test system random_kills -- --ignored --nocapture
 	$(if $(filter true,$(POLLED)),,BRIGADE_NEEDS_POSTGRES=1 $(TEST) --test system -- --ignored fleet::pickup:: fleet::database:: fleet::serverless::)
 
-long-replica: deps ## Hold a replica to its limits for memory, write latency and a witness's catch-up; needs an idle machine
+long-replica: deps ## Hold a replica to its limits for memory and a witness's catch-up; needs an idle machine
 	$(TEST) --lib -- --ignored --nocapture large_archive_scan
 	$(TEST) --test storage -- --ignored --nocapture --test-threads 1
 
