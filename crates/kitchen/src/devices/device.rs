@@ -301,6 +301,9 @@ pub struct Device {
     pub program: Option<super::ovens::programs::Program>,
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub position: Position,
+    /// Kitchen time at which a pizza last fell off a conveyor. Since rules version 11.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub last_fall_at: Millis,
 }
 
 impl Device {
@@ -343,6 +346,7 @@ impl Device {
             awaits_resume: false,
             program: None,
             position: Position::Unstated,
+            last_fall_at: 0,
         }
     }
 

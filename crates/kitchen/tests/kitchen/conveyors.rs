@@ -207,13 +207,16 @@ fn robot_whose_pizza_fell_off_belt_gets_no_other_for_five_minutes() {
     let mut line = Line::new(1, 0, 1, 0);
     install_belt(&mut line, "belt", BELT);
     line.order("o1", &["plain"]);
-    line.until_state(S::Baking);
-    let slot = line.pizza().oven.clone().unwrap();
-    line.device("a1").faults.refuse = Some((1_000, Some(CommandResult::RejectedBusy)));
-    line.until("the pizza is given up", |line| discards(line) == [DiscardReason::Dropped]);
-    line.world.take(&slot);
-    line.pass(290_000);
-    assert_eq!((count_opened(&line, Job::Load), line.kitchen().status().state), (1, KitchenState::OutOfOrder));
+    // The second pizza falls while the question about the first is still open.
+    for falls in 1..=2 {
+        line.until_state(S::Baking);
+        let slot = line.pizza().oven.clone().unwrap();
+        line.device("a1").faults.refuse = Some((1_000, Some(CommandResult::RejectedBusy)));
+        line.until("the pizza is given up", |line| discards(line) == [DiscardReason::Dropped].repeat(falls));
+        line.world.take(&slot);
+        line.pass(290_000);
+        assert_eq!((count_opened(&line, Job::Load), line.kitchen().status().state), (falls, KitchenState::OutOfOrder));
+    }
     line.device("a1").faults.refuse = None;
     ends_ready(&mut line);
 }

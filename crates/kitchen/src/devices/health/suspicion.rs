@@ -5,8 +5,8 @@
 
 use crate::table::{Table, owns_rows};
 use crate::{
-    Action, Attempt, Device, DeviceId, DeviceKind, Incident, Kitchen, Life, Millis, Pizza, PizzaId, PizzaState, Place,
-    Question, schedule,
+    Action, Attempt, Device, DeviceId, DeviceKind, Kitchen, Life, Millis, Pizza, PizzaId, PizzaState, Place, Question,
+    schedule,
 };
 
 /// Allowance for late reports, on top of one and a half times a task's expected duration.
@@ -84,7 +84,7 @@ fn find_bench_end(kitchen: &Kitchen, robot: &Device) -> Option<Millis> {
     let left = list_removals(kitchen, robot)
         .filter(|slot| kitchen.removals.is_asked(slot) && !schedule::access::stays_at_exit(kitchen, slot))
         .filter_map(|slot| kitchen.removals.get(slot)?.find_loss_since(began_at));
-    let fallen = list_falls(kitchen, robot).map(|incident| incident.raised_at).filter(|at| *at >= began_at);
+    let fallen = list_falls(kitchen, robot).filter(|at| *at >= began_at);
     left.chain(fallen).map(|lost_at| lost_at + BENCH_MS).max().filter(|ends_at| *ends_at > kitchen.now())
 }
 
@@ -97,10 +97,14 @@ pub(crate) fn time_probations(kitchen: &mut Kitchen) {
     }
 }
 
-fn list_falls<'k>(kitchen: &'k Kitchen, robot: &'k Device) -> impl Iterator<Item = &'k Incident> {
-    let is_fall =
-        |question: &Question| matches!(question, Question::PizzaFell { device } if robot.facts.layout.reaches(device));
-    kitchen.incidents.open().filter(move |incident| is_fall(&incident.question))
+/// Returns the time of the latest fall from each of the robot's belts that has an open question. One question covers all falls.
+fn list_falls<'k>(kitchen: &'k Kitchen, robot: &'k Device) -> impl Iterator<Item = Millis> + 'k {
+    kitchen.incidents.open().filter_map(|incident| match &incident.question {
+        Question::PizzaFell { device } if robot.facts.layout.reaches(device) => {
+            Some(incident.raised_at.max(kitchen.devices.get(device).map_or(0, |oven| oven.last_fall_at)))
+        }
+        _ => None,
+    })
 }
 
 /// Returns true if a pizza is gone from one of the robot's belts, and the kitchen is still waiting for the sensors to confirm that it fell.

@@ -110,6 +110,12 @@ pub(crate) fn report_fallen_pizzas(kitchen: &mut Kitchen) {
     emptied.retain(|slot| !crate::devices::is_unsettled(kitchen, slot));
     for slot in emptied {
         kitchen.devices.set_ride(&slot, None);
+        let now = kitchen.now();
+        if kitchen.rules().ends_probations()
+            && let Some(oven) = kitchen.devices.get_mut(&slot.device)
+        {
+            oven.last_fall_at = now;
+        }
         people::raise_once(kitchen, Question::PizzaFell { device: slot.device });
     }
 }
