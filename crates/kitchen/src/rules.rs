@@ -404,6 +404,8 @@ predicates! {
     clears_lines_in_doubt: Self::UNATTENDED_RECOVERY,
     /// A robot that has failed is benched only for its own trial pizza, and only for a while.
     ends_probations: Self::UNATTENDED_RECOVERY,
+    /// After an outage of unknown length, a timed unload is not compared with the bake's planned end, which would blame the oven.
+    doubts_undated_unloads: Self::UNATTENDED_RECOVERY,
     /// A silent or restarting robot gets time to return before a person is asked to empty an oven.
     awaits_returning_robots: Self::UNATTENDED_RECOVERY,
     /// A request that leaves its station in use, such as to clean up under a belt, keeps no robot from going home.

@@ -166,7 +166,9 @@ fn after_timed_unload(kitchen: &mut Kitchen, unload: &Attempt, outcome: &Outcome
     let id = unload.id.task.pizza;
     let is_taken_out = matches!(outcome, Outcome::Succeeded(_)) || kitchen.devices.holds(unload.lane(), id);
     let Some(pizza) = kitchen.pizzas.get(&id).filter(|_| is_taken_out) else { return };
-    if pizza.bake_end.is_none_or(|bake_end| unload.ended_at(kitchen.now()) < bake_end) {
+    if pizza.unmeasured && kitchen.rules().doubts_undated_unloads() {
+        orders::discard(kitchen, id, DiscardReason::Stale, true);
+    } else if pizza.bake_end.is_none_or(|bake_end| unload.ended_at(kitchen.now()) < bake_end) {
         orders::discard(kitchen, id, DiscardReason::BakeFailed, true);
     } else if pizza.state == PizzaState::Baking {
         bake_ended(kitchen, id, None);

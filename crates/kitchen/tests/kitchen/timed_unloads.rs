@@ -78,6 +78,18 @@ fn pizza_unloaded_before_its_bake_ends_is_discarded() {
 }
 
 #[test]
+fn oven_is_not_blamed_for_timed_unload_during_outage_of_unknown_length() {
+    let (mut line, robot) = with_waiting_robot();
+    // The kitchen's clock misses such an outage, so the unload seems to end before the bake.
+    line.device(&robot).tasks.values_mut().for_each(|task| task.task.after = None);
+    line.device("oven1").faults.cut = true;
+    line.outage(5_000);
+    line.take_charge(false);
+    line.until("the pizza is discarded", |l| !discards(l).is_empty());
+    assert_eq!(discards(&line), [DiscardReason::Stale]);
+}
+
+#[test]
 fn oven_with_unreliable_bake_times_is_not_unloaded_on_timer() {
     assert_eq!(waiting_robot(&nearly_baked(Rules::NEWEST, 10_000, 110)), None);
 }
