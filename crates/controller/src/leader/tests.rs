@@ -425,6 +425,18 @@ fn state_of_new_boot_counts_only_after_its_heartbeat() {
 }
 
 #[test]
+fn task_that_spans_an_outage_counts_only_after_a_heartbeat() {
+    let mut scene = Scene::new();
+    scene.apply(None, Command::TakeCharge { node: 2, incarnation: 1, gap_measured: false, kitchen: String::new() });
+    scene.memory = Memory::default();
+    let state = State { tasks: vec![finish_task(&scene, Some((80_000, 87_000)))], ..scene.state(2) };
+    assert_eq!(scene.read("robot1", Leaf::State, &state, false), MessageAction::Nothing);
+    scene.read("robot1", Leaf::Hb, &Heartbeat { boot: BOOT, seq: 1, rev: 2, up_ms: 90_000 }, false);
+    assert!(questions(&scene.due(2_000)).contains(&"robot1 state.get".to_owned()));
+    assert!(matches!(scene.read("robot1", Leaf::State, &state, false), MessageAction::Record(_)));
+}
+
+#[test]
 fn unchanged_state_only_updates_revision() {
     let mut scene = Scene::new();
     let same = scene.state(8);
@@ -468,16 +480,10 @@ fn tracking_of_unknown_devices_is_bounded() {
     );
 }
 
-/// Returns the `Ages` computed for a finished task under rules version `SAFE_FOOD`. `up_ms` is the device's uptime when the task started
-/// and when it ended, or None if the device did not report these times.
-fn ages_of(up_ms: Option<(Millis, Millis)>) -> Option<Ages> {
-    let mut scene = Scene::new();
-    scene.apply_in_tenure(Command::RaiseRules { to: Rules::SAFE_FOOD });
+/// Returns the line in which robot1 reports that its task has finished.
+fn finish_task(scene: &Scene, up_ms: Option<(Millis, Millis)>) -> protocol::TaskLine {
     let attempt = scene.kitchen.attempts().next().map(|a| a.id.task).expect("robot1 has an open attempt");
-    let beat = |rev, up_ms| Heartbeat { boot: BOOT, seq: 1, rev, up_ms };
-    scene.memory.note_pulse(&robot(), &beat(1, 90_000), 0, 1_000);
-    // The state is read at 2,000 ms, when the device has been up for 91,000 ms.
-    let line = protocol::TaskLine {
+    protocol::TaskLine {
         attempt: protocol::Attempt { id: attempt.to_string().parse().expect("a valid ID"), att: 1 },
         pizza: None,
         act: None,
@@ -490,8 +496,18 @@ fn ages_of(up_ms: Option<(Millis, Millis)>) -> Option<Ages> {
         began_up: up_ms.map(|(began, _)| began),
         ended_up: up_ms.map(|(_, ended)| ended),
         photo: None,
-    };
-    let state = State { tasks: vec![line], ..scene.state(2) };
+    }
+}
+
+/// Returns the `Ages` computed for a finished task under rules version `SAFE_FOOD`. `up_ms` is the device's uptime when the task started
+/// and when it ended, or None if the device did not report these times.
+fn ages_of(up_ms: Option<(Millis, Millis)>) -> Option<Ages> {
+    let mut scene = Scene::new();
+    scene.apply_in_tenure(Command::RaiseRules { to: Rules::SAFE_FOOD });
+    let beat = |rev, up_ms| Heartbeat { boot: BOOT, seq: 1, rev, up_ms };
+    scene.memory.note_pulse(&robot(), &beat(1, 90_000), 0, 1_000);
+    // The state is read at 2,000 ms, when the device has been up for 91,000 ms.
+    let state = State { tasks: vec![finish_task(&scene, up_ms)], ..scene.state(2) };
     match scene.read("robot1", Leaf::State, &state, false) {
         MessageAction::Record(Command::RecordReport { report, .. }) => report.tasks[0].ages,
         other => panic!("{other:?}"),

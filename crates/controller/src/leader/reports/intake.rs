@@ -79,6 +79,11 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
         return MessageAction::Nothing;
     }
     let mut report = state.to_report().report;
+    // After an outage of unknown length, only the device's clock can date a task, and only a heartbeat tells that clock's time.
+    let is_undated = |task: &kitchen::TaskReport| kitchen.pizza(task.attempt.task.pizza).is_some_and(|p| p.unmeasured);
+    if !memory.pulses.contains_key(device) && report.tasks.iter().any(is_undated) {
+        return MessageAction::Nothing;
+    }
     if !kitchen.rules().has_menu() {
         report.hoppers.clear();
     }
