@@ -8,6 +8,7 @@ use brigade_net::clock::wall_ms;
 
 use super::{Api, Inner};
 use crate::headline::ReplicaFacts;
+use crate::leader::control::is_deposed;
 
 /// Interval between observations. It is far shorter than any condition must last to be reported.
 const OBSERVE_EVERY: Duration = Duration::from_millis(200);
@@ -65,7 +66,6 @@ pub async fn cut_off(api: &Api) -> Option<String> {
     if !node.is_leading() && status.leader.is_some() && silence_ms > lease_ms + SILENCE_MS {
         return Some(format!("the last known leader has been silent for {silence_ms} ms"));
     }
-    // A partitioned leader still believes that it is the leader, so check when a majority last responded to it.
-    let is_deposed = node.is_leading() && node.quorum_age_ms().is_none_or(|age| age > lease_ms);
-    is_deposed.then(|| "this replica was the leader, but can no longer reach a majority of the replicas".to_owned())
+    is_deposed(node)
+        .then(|| "this replica was the leader, but can no longer reach a majority of the replicas".to_owned())
 }

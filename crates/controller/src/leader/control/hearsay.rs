@@ -29,7 +29,8 @@ pub(super) struct Peers {
     requests: JoinSet<(NodeId, Millis, Option<HeartbeatReport>)>,
     asked: BTreeSet<NodeId>,
     asked_at: Millis,
-    /// The latest known leader. Its report still counts during an election.
+    /// The latest known leader. Its report still counts during an election. A deposed leader knows none: the devices may have left it for
+    /// its successor, so their silence proves nothing.
     leader: Option<NodeId>,
     /// Each node's latest report, with the time of the request.
     reports: BTreeMap<NodeId, (Millis, HeartbeatReport)>,
@@ -51,7 +52,7 @@ impl Peers {
 
     /// Asks all nodes at once if `is_urgent`, and otherwise only the leader from time to time.
     pub fn ask(&mut self, node: &RaftNode, is_urgent: bool, now: Millis) {
-        self.leader = node.leader().map(|leader| leader.node).or(self.leader);
+        self.leader = node.leader().map(|leader| leader.node).or(self.leader).filter(|_| !super::is_deposed(node));
         if !is_urgent && now < self.asked_at + ASK_LEADER_MS {
             return;
         }

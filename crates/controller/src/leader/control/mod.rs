@@ -99,6 +99,12 @@ fn watch_pizzas(node: &RaftNode, watch: &mut StandstillWatch, control: Control, 
     }
 }
 
+/// Returns true if this node still believes that it is the leader, although no majority has responded to it for too long.
+pub(crate) fn is_deposed(node: &RaftNode) -> bool {
+    let lease_ms = 2 * node.measure_election_timeout().as_millis() as u64;
+    node.is_leading() && node.quorum_age_ms().is_none_or(|age| age > lease_ms)
+}
+
 fn is_own(device: &Device) -> bool {
     device.standing != Standing::Retired && device.uncontrolled.is_none()
 }
