@@ -118,7 +118,7 @@ pub enum ProposeError {
     },
     /// The command needs a newer rules version than the kitchen currently uses. It was not appended.
     #[error(
-        "this command needs rules version {needs}, but the kitchen stays on version {rules} until all replicas support a newer one"
+        "this command needs rules version {needs}, but the kitchen stays on version {rules} until its upgrade is finished"
     )]
     RulesTooOld {
         /// The oldest rules version that supports the command.

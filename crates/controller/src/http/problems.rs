@@ -307,8 +307,7 @@ impl From<ProposeError> for Problem {
             ProposeError::Unknown => Self::outcome_unknown(),
             ProposeError::TooLarge { .. } => Self::new(Kind::TooLarge, format!("{error}: send a smaller request")),
             ProposeError::RulesTooOld { needs, rules } => {
-                let detail =
-                    format!("{error}: see /v1/cluster for replicas that still need the upgrade, then try again");
+                let detail = format!("{error}: `brigade ctl upgrade` says what is missing. Then try again");
                 Self::new(Kind::RulesTooOld, detail).with("needs", needs.0).with("rules", rules.0)
             }
             ProposeError::Stopped => Self::stopping(),

@@ -127,7 +127,7 @@ fn show(steps: &[Step], is_complete: bool) -> String {
     }
     text + &match (is_complete, steps.len()) {
         (false, _) => format!("This kitchen is older than 0.4.0, so read the earlier sections of {MANUAL_PATH} too.\n"),
-        (true, 0) => format!("No step is left for an upgrade to {}.\n", env!("CARGO_PKG_VERSION")),
+        (true, 0) => format!("No step is ahead of this kitchen. If you have skipped one, see {MANUAL_PATH}.\n"),
         (true, _) => format!("Steps for things that this kitchen does not have are left out. {MANUAL_PATH} has all.\n"),
     }
 }
