@@ -8,13 +8,10 @@ use brigade_net::clock::wall_ms;
 
 use super::{Api, Inner};
 use crate::headline::ReplicaFacts;
-use crate::leader::control::is_deposed;
+use crate::leader::control::contact::{find_long_silence, is_deposed};
 
 /// Interval between observations. It is far shorter than any condition must last to be reported.
 const OBSERVE_EVERY: Duration = Duration::from_millis(200);
-
-/// Grace period on top of the election timeout, in milliseconds, so that followers stay ready during a normal failover.
-const SILENCE_MS: u64 = 1_000;
 
 pub fn observe(api: &Api, is_cut_off: bool) -> ReplicaFacts {
     let backend_problem = api.sources().leader.borrow().backend_problem;
@@ -55,15 +52,11 @@ impl Api {
 
 /// Returns the reason why this replica's state may be stale: it has no leader or no quorum. Returns None if it has both.
 pub async fn cut_off(api: &Api) -> Option<String> {
-    let (node, status) = (api.node(), api.node().status());
-    if status.leader.is_none() {
+    let node = api.node();
+    if node.status().leader.is_none() {
         return Some("no leader is known: check that a majority of the replicas is running and connected".to_owned());
     }
-    let lease_ms = 2 * node.measure_election_timeout().as_millis() as u64;
-    // Check how long the leader has been silent. Followers keep reporting a failed leader as the current one until a majority elects
-    // another.
-    let silence_ms = node.silence().await.map_or(0, |silence| silence.as_millis() as u64);
-    if !node.is_leading() && status.leader.is_some() && silence_ms > lease_ms + SILENCE_MS {
+    if let Some(silence_ms) = find_long_silence(node).await {
         return Some(format!("the last known leader has been silent for {silence_ms} ms"));
     }
     is_deposed(node)

@@ -10,6 +10,7 @@ use brigade_kitchen::{Millis, NodeId};
 use brigade_net::tls::{Dialer, PeerHttp};
 use brigade_replica::RaftNode;
 
+use super::contact::is_deposed;
 use crate::headline::Control;
 use crate::leader::liveness::heartbeats::{HeartbeatReport, fetch_report, locate_reports};
 
@@ -52,7 +53,7 @@ impl Peers {
 
     /// Asks all nodes at once if `is_urgent`, and otherwise only the leader from time to time.
     pub fn ask(&mut self, node: &RaftNode, is_urgent: bool, now: Millis) {
-        self.leader = node.leader().map(|leader| leader.node).or(self.leader).filter(|_| !super::is_deposed(node));
+        self.leader = node.leader().map(|leader| leader.node).or(self.leader).filter(|_| !is_deposed(node));
         if !is_urgent && now < self.asked_at + ASK_LEADER_MS {
             return;
         }

@@ -3,6 +3,7 @@
 //! A device accepts leases only from the newest epoch, and confirms them in its heartbeats. A node that hears no confirmation itself, such
 //! as a witness, asks the others. The answer must never affect votes or leases.
 
+pub(crate) mod contact;
 pub(super) mod hearsay;
 pub(super) mod neglect;
 pub(super) mod receipts;
@@ -78,14 +79,15 @@ pub(crate) async fn follow(
         recorder.lock_receipts().neglected_since = evidence.neglected_since;
         let control = conclude(&node, &evidence, now).unwrap_or_else(|| peers.find_cause(&node, recorder.report()));
         status.send_if_modified(|status| status.set_control(control, now));
-        watch_pizzas(&node, &mut pizzas, control, &status);
+        watch_pizzas(&node, &mut pizzas, control, &status).await;
         task::pause(CHECK_EVERY).await;
     }
 }
 
-/// The last resort. Time without control does not count, because it has an alarm of its own.
-fn watch_pizzas(node: &RaftNode, watch: &mut StandstillWatch, control: Control, status: &watch::Sender<Status>) {
-    if !matches!(control, Control::Obeyed | Control::Unobserved) {
+/// The last resort. Time without control does not count, because it has an alarm of its own. Nor does time without the leader's entries,
+/// because the pizzas then advance unseen.
+async fn watch_pizzas(node: &RaftNode, watch: &mut StandstillWatch, control: Control, status: &watch::Sender<Status>) {
+    if !matches!(control, Control::Obeyed | Control::Unobserved) || contact::find_long_silence(node).await.is_some() {
         *watch = StandstillWatch::default();
     }
     let now = node.now();
@@ -97,12 +99,6 @@ fn watch_pizzas(node: &RaftNode, watch: &mut StandstillWatch, control: Control, 
             None => info!("No order waits in vain any more"),
         }
     }
-}
-
-/// Returns true if this node still believes that it is the leader, although no majority has responded to it for too long.
-pub(crate) fn is_deposed(node: &RaftNode) -> bool {
-    let lease_ms = 2 * node.measure_election_timeout().as_millis() as u64;
-    node.is_leading() && node.quorum_age_ms().is_none_or(|age| age > lease_ms)
 }
 
 fn is_own(device: &Device) -> bool {
