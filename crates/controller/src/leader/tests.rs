@@ -437,6 +437,15 @@ fn task_that_spans_an_outage_counts_only_after_a_heartbeat() {
 }
 
 #[test]
+fn emergency_stop_after_an_outage_waits_for_no_heartbeat() {
+    let mut scene = Scene::new();
+    scene.apply(None, Command::TakeCharge { node: 2, incarnation: 1, gap_measured: false, kitchen: String::new() });
+    scene.memory = Memory::default();
+    let state = State { estop: true, tasks: vec![finish_task(&scene, Some((80_000, 87_000)))], ..scene.state(2) };
+    assert!(matches!(scene.read("robot1", Leaf::State, &state, false), MessageAction::Record(_)));
+}
+
+#[test]
 fn unchanged_state_only_updates_revision() {
     let mut scene = Scene::new();
     let same = scene.state(8);

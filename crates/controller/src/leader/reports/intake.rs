@@ -79,9 +79,10 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
         return MessageAction::Nothing;
     }
     let mut report = state.to_report().report;
-    // After an outage of unknown length, only the device's clock can date a task, and only a heartbeat tells that clock's time.
+    // After an outage of unknown length, only the device's clock can date a task, and only a heartbeat tells that clock's time. An
+    // emergency stop matters more than a pizza, and does not wait.
     let is_undated = |task: &kitchen::TaskReport| kitchen.pizza(task.attempt.task.pizza).is_some_and(|p| p.unmeasured);
-    if !memory.pulses.contains_key(device) && report.tasks.iter().any(is_undated) {
+    if !state.estop && !memory.pulses.contains_key(device) && report.tasks.iter().any(is_undated) {
         return MessageAction::Nothing;
     }
     if !kitchen.rules().has_menu() {
