@@ -13,8 +13,11 @@ pub(crate) fn is_deposed(node: &RaftNode) -> bool {
 /// Returns for how many milliseconds this follower has heard from no leader, if that is longer than a failover takes. Raft keeps naming a
 /// failed leader until a majority elects another.
 pub(crate) async fn find_long_silence(node: &RaftNode) -> Option<u64> {
+    if node.is_leading() {
+        return None;
+    }
     let silence_ms = node.silence().await?.as_millis() as u64;
-    (!node.is_leading() && silence_ms > measure_lease_ms(node) + SILENCE_MS).then_some(silence_ms)
+    (silence_ms > measure_lease_ms(node) + SILENCE_MS).then_some(silence_ms)
 }
 
 fn measure_lease_ms(node: &RaftNode) -> u64 {
