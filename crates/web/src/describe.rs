@@ -208,7 +208,7 @@ fn correct_unsigned_integers(schema: &mut Value) {
     }
 }
 
-/// Removes each default that is an object from nullable fields. openapi-python-client omits a schema with such a field.
+/// Removes the default of a nullable field if it is an object, because openapi-python-client omits a schema with such a field.
 fn remove_object_defaults(schema: &mut Value) {
     if let Value::Object(members) = schema {
         let is_nullable = members.contains_key("oneOf") || members.get("type").is_some_and(Value::is_array);
