@@ -80,7 +80,8 @@ def test_duplicate_devices_share_one_question(kitchen, visit):
     number = page.locator(".question").first.get_attribute("data-id")
     assert page.evaluate(f"brigade.store.incidents.find(incident => incident.id === {number}).blocks_device")
     question = page.locator(f".question[data-id='{number}']")
-    question.locator("button").first.click()
+    # The headline grows in these seconds, and the page ignores a tap on a button that has just moved. It never ignores a key.
+    question.locator("button").first.press("Enter")
     confirm_dialog(page, reason="I looked")
     expect(question).to_have_count(0)
 
