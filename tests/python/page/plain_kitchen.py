@@ -10,8 +10,7 @@ from pathlib import Path
 from kitchen import request
 from pages import wait_until
 
-# Outgoing connections come from 127.0.0.1, so they can't take a port of this address during a power cut.
-HOST = "127.0.0.2"
+HOST = "127.0.0.1"
 CELL = """kitchen = "plain"
 brokers = ["mqtt://{broker}"]
 device = [
@@ -45,9 +44,13 @@ stale_ms = 600000
 
 class PlainKitchen:
     def __init__(self, program, folder, **slots_by_oven):
-        with contextlib.ExitStack() as stack:
-            servers = [stack.enter_context(socket.create_server((HOST, 0))) for _ in range(3)]
-            api, peer, broker = (f"{HOST}:{server.getsockname()[1]}" for server in servers)
+        # The ports stay bound, also during a power cut, so that no other process gets one. The node can still listen,
+        # because it sets SO_REUSEADDR too.
+        self.holders = [socket.socket() for _ in range(3)]
+        for holder in self.holders:
+            holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            holder.bind((HOST, 0))
+        api, peer, broker = (f"{HOST}:{holder.getsockname()[1]}" for holder in self.holders)
         self.url = f"http://{api}"
         self.folder = folder
         self.device_count = 2 + len(slots_by_oven)
