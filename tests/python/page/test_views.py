@@ -64,7 +64,8 @@ class TestKitchen:
 
     def test_no_view_is_left_out(self, kitchen, visit):
         page = visit(kitchen)
-        expect(page.locator("#head nav a[href='#people']")).to_be_attached()
+        # These two links depend on different responses.
+        expect(page.locator("#head nav a:is([href='#people'], [href='#demo'])")).to_have_count(2)
         assert list_linked_views(page) == {view.split("/")[0] for view in KITCHEN_VIEWS}
 
     def test_sign_in(self, kitchen, new_page, language):
