@@ -56,6 +56,8 @@ RULES = {
 RECIPE_RULES = "a size that costs less than nothing|bytes|min <= max|kinds of 1 to"
 # An allergen has several accepted spellings, so the schemas don't list them.
 ALLERGEN_RULES = "unknown allergen"
+# A printer's address may have a host name, IPv4 or IPv6.
+CONFIGURATION_RULES = f"{RECIPE_RULES}|label_printer is not an address"
 ROLLOUT_RULES = "it is in the past|it needs a group|must be after the start|no kitchen is in the group"
 
 # Operations that may refuse a request that matches the schema only for these reasons, which involve several fields or the server's state.
@@ -67,15 +69,18 @@ REASONS = {
     "show_menu": "give both lat and lon",
     "list_menu_conflicts": ALLERGEN_RULES,
     "show_report": "week can't be combined",
-    "edit_order": f"but must have 1 to|at most 30 days|in the past|{ALLERGEN_RULES}",
+    "edit_order": f"but must have 1 to|at most 30 days|in the past|avoid_by_item has|{ALLERGEN_RULES}",
+    "show_label": "language is unknown",
+    "take_turn": "is not a member",
+    "answer_import_group": "use one line of",
     "retry_refused_import": "the platform's",
     "release_rollout": ROLLOUT_RULES,
     "add_token": "no kitchen is in the group",
     "change_kitchen": "needs a place|it is not GeoJSON|it contains no polygon",
-    "put_configuration": f"{RECIPE_RULES}|only a single kitchen has its own prices",
-    "put_kitchen_configuration": f"{RECIPE_RULES}|would have prices in|needs its own surcharge",
+    "put_configuration": f"{CONFIGURATION_RULES}|only a single kitchen has its own prices",
+    "put_kitchen_configuration": f"{CONFIGURATION_RULES}|would have prices in|needs its own surcharge",
     "put_menu": f"{RECIPE_RULES}|{ROLLOUT_RULES}|only the main backend accepts group",
-    **dict.fromkeys(["add_rollout", "preview_rollout"], f"{RECIPE_RULES}|{ROLLOUT_RULES}"),
+    **dict.fromkeys(["add_rollout", "preview_rollout"], f"{CONFIGURATION_RULES}|{ROLLOUT_RULES}"),
 }
 
 # Longer polls would take too much of the test's time, and exceed the response timeout.
