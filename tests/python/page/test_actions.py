@@ -79,6 +79,8 @@ def test_duplicate_devices_share_one_question(kitchen, visit):
     show(page, "tablet")
     number = page.locator(".question").first.get_attribute("data-id")
     assert page.evaluate(f"brigade.store.incidents.find(incident => incident.id === {number}).blocks_device")
+    # A twin that disturbs a transfer also raises questions about places, which come first.
+    number = page.locator(".question", has_text="duplicate names").get_attribute("data-id")
     question = page.locator(f".question[data-id='{number}']")
     # The headline grows in these seconds, and the page ignores a tap on a button that has just moved. It never ignores a key.
     question.locator("button").first.press("Enter")
