@@ -87,7 +87,7 @@ def page_opened_by_name_tests_alerts_and_outlives_its_box(network):
         phone.wait_for("/kitchen", "kitchen.test")
         assert page.evaluate("location.hostname") == "main-street.local"
         shoot(page, "named-after-failover", is_whole=True)
-    assert faults == []
+    assert faults == [], faults
 
 
 def screen_stays_signed_in_until_it_is_revoked(network):
@@ -187,4 +187,4 @@ def new_kitchen_shows_checklist_until_it_is_set_up(network):
         assert all(item["is_done"] for item in kitchen.call(box, "/v1/checklist")[1]["items"])
         expect(page.locator(".first-steps:visible")).to_have_count(0)
         expect(page.locator("#headline")).not_to_contain_text("checklist")
-    assert faults == []
+    assert faults == [], faults
