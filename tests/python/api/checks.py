@@ -69,7 +69,7 @@ REASONS = {
     "show_menu": "give both lat and lon",
     "list_menu_conflicts": ALLERGEN_RULES,
     "show_report": "week can't be combined",
-    "edit_order": f"but must have 1 to|at most 30 days|in the past|avoid_by_item has|{ALLERGEN_RULES}",
+    "edit_order": f"but must have 1 to|at most 30 days|in the past|avoid_by_item has|mutually exclusive|{ALLERGEN_RULES}",
     "show_label": "language is unknown",
     "take_turn": "is not a member",
     "answer_import_group": "use one line of",
