@@ -82,7 +82,7 @@ def test_duplicate_devices_share_one_question(kitchen, visit):
     # A twin that disturbs a transfer also raises questions about places, which come first.
     number = page.locator(".question", has_text="duplicate names").get_attribute("data-id")
     question = page.locator(f".question[data-id='{number}']")
-    # The headline grows in these seconds, and the page ignores a tap on a button that has just moved. It never ignores a key.
+    # The headline grows in these seconds. The page ignores a tap on a button that has just moved, but never a key.
     question.locator("button").first.press("Enter")
     confirm_dialog(page, reason="I looked")
     expect(question).to_have_count(0)
