@@ -28,7 +28,6 @@ RULES = {
     "place_order": "the settings limit the number of pizzas in an order",
     "place_order_by_key": "the settings limit the number of pizzas in an order",
     "change_order": "the settings limit the number of pizzas in an order",
-    "edit_order": "its items and its time follow the rules of place_order",
     "quote_order": "ready_at must be in the next 30 days, and excludes promise_ms",
     "mark_sold_out": "until must be within the next year",
     "add_delivery": "the resulting level is limited",
@@ -57,7 +56,7 @@ RULES = {
 RECIPE_RULES = "a size that costs less than nothing|bytes|min <= max|kinds of 1 to"
 # An allergen has several accepted spellings, so the schemas don't list them.
 ALLERGEN_RULES = "unknown allergen"
-# A printer's address may have a host name, IPv4 or IPv6.
+# A printer's address has several forms, so its schema limits only the length.
 CONFIGURATION_RULES = f"{RECIPE_RULES}|label_printer is not an address"
 ROLLOUT_RULES = "it is in the past|it needs a group|must be after the start|no kitchen is in the group"
 
@@ -70,6 +69,7 @@ REASONS = {
     "show_menu": "give both lat and lon",
     "list_menu_conflicts": ALLERGEN_RULES,
     "show_report": "week can't be combined",
+    "edit_order": f"but must have 1 to|bytes in JSON|avoid_by_item has|at most 30 days|in the past|mutually exclusive|{ALLERGEN_RULES}",
     "show_label": "language is unknown",
     "take_turn": "is not a member",
     "answer_import_group": "use one line of",
