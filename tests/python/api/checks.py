@@ -58,6 +58,8 @@ RECIPE_RULES = "a size that costs less than nothing|bytes|min <= max|kinds of 1 
 ALLERGEN_RULES = "unknown allergen"
 # A printer's address has several forms, so its schema limits only the length.
 CONFIGURATION_RULES = f"{RECIPE_RULES}|label_printer is not an address"
+# The size of an order is counted across its items. Its time depends on the clock, and a staff note must not be blank.
+EDIT_RULES = "but must have 1 to|bytes in JSON|listed twice|avoid_by_item has|days ahead|in the past|mutually exclusive|staff_note must have"
 ROLLOUT_RULES = "it is in the past|it needs a group|must be after the start|no kitchen is in the group"
 
 # Operations that may refuse a request that matches the schema only for these reasons, which involve several fields or the server's state.
@@ -69,7 +71,7 @@ REASONS = {
     "show_menu": "give both lat and lon",
     "list_menu_conflicts": ALLERGEN_RULES,
     "show_report": "week can't be combined",
-    "edit_order": f"but must have 1 to|bytes in JSON|avoid_by_item has|at most 30 days|in the past|mutually exclusive|{ALLERGEN_RULES}",
+    "edit_order": f"{EDIT_RULES}|{ALLERGEN_RULES}",
     "show_label": "language is unknown",
     "take_turn": "is not a member",
     "answer_import_group": "use one line of",
