@@ -124,6 +124,21 @@ impl OrderEdit {
         changes.into_iter().filter_map(|(part, is_changed)| is_changed.then_some(part)).collect()
     }
 
+    /// Returns the lists of items of which the kitchen must have one, for a request of `items`. Without lists, it may have any items.
+    fn list_previous(&self, row: &OrderRow, items: &[Item]) -> Vec<Vec<Item>> {
+        // An edit that leaves the items alone must not undo a change that the kitchen's staff have just made to them.
+        let Some(previous) = self.previous_items.as_deref().or(self.items.is_none().then_some(items)) else {
+            return Vec::new();
+        };
+        // If an earlier request is still unanswered, the kitchen may or may not have applied it. The precondition therefore allows two
+        // lists of items: the one from before that request, and the one from after it.
+        let mut lists = vec![row.body.items.clone(), previous.to_vec()];
+        lists.dedup();
+        // A kitchen leaves its items alone if the only list is the requested one. That would drop a request that takes back another.
+        let are_items_pending = row.has_pending_change() && row.amendment.list_edited().contains(&Part::Items);
+        if are_items_pending && lists == [items] { row.amendment.previous.clone() } else { lists }
+    }
+
     /// Returns the items and details after this edit.
     fn apply_to(&self, (items, details): (Vec<Item>, OrderDetails)) -> (Vec<Item>, OrderDetails) {
         let Self { items: new_items, note, ticket, ready_wall, .. } = self.clone();
@@ -331,13 +346,8 @@ async fn request_in(
     let parts = edit.list_parts();
     late.record(&mut row, &edit);
     let forces_details = is_forced && parts.iter().any(|part| !matches!(part, Part::Items | Part::Allergy));
+    row.amendment.previous = edit.list_previous(&row, &items);
     row.amendment.edited = &row.amendment.list_edited() | &parts;
-    // An edit that leaves the items alone must not undo a change that the kitchen's staff have just made to them.
-    let previous = edit.previous_items.or_else(|| edit.items.is_none().then(|| items.clone()));
-    // If an earlier request is still unanswered, the kitchen may or may not have applied it. The precondition therefore allows two lists of
-    // items: the one from before that request, and the one from after it.
-    row.amendment.previous = previous.map(|previous| vec![row.body.items.clone(), previous]).unwrap_or_default();
-    row.amendment.previous.dedup();
     (row.amendment.number, row.amendment.requests) =
         (number_min.max(row.amendment.number + 1), row.amendment.requests + 1);
     let edits_details =

@@ -32,6 +32,18 @@ both! {
         assert_eq!(summarize(api.patch("/v1/orders/o1", &json!({ "ready_at": first })).await), "order-state");
     }
 
+    async fn later_note_does_not_drop_edit_that_takes_back_unanswered_one(site: Site) {
+        let (api, mut line) = (&site.first, site.first.open_kitchen("k1", json!({})).await);
+        api.place("o1").await;
+        line.turn(0).await;
+        for edit in [json!({ "items": ["funghi"] }), json!({ "items": ["margherita"] }), json!({ "note": "thin" })] {
+            assert_eq!(api.patch("/v1/orders/o1", &edit).await.0, 202);
+        }
+        // The kitchen may have applied the first edit, so its items must be replaced, whatever they are.
+        let change = &line.turn(0).await.changes[0];
+        assert_eq!(json!([change.items, change.previous]), json!([["margherita"], []]));
+    }
+
     async fn edit_is_refused_if_kitchen_runs_older_rules(site: Site) {
         let (api, mut line) = (&site.first, site.first.open_kitchen("k1", json!({})).await);
         line.kitchen.report.rules = None;
