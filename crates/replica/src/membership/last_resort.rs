@@ -2,7 +2,7 @@
 //!
 //! If the leader dies, the witness may be the only running node that has stored the last entry. The other nodes can't be elected without
 //! that entry, and only the witness can supply it. The witness therefore becomes the leader briefly, without taking charge. Before it
-//! campaigns, it gives the others enough time to elect a leader.
+//! campaigns, it gives the others enough time to elect a leader, unless it has had to reject the only other candidate.
 //!
 //! The campaign task runs on every node, but does nothing unless the node is sidelined. The controller's `leader` module calls
 //! `hand_back_leadership`.
@@ -73,6 +73,18 @@ async fn campaign(node: &RaftNode) {
 }
 
 impl RaftNode {
+    /// Campaigns if this node is sidelined, and no voter but `rejected`, whose log is behind, could replace the last leader. `elections`
+    /// holds the campaign back while that leader is heard.
+    pub(crate) async fn stand_in_for(&self, rejected: NodeId) {
+        let metrics = self.metrics();
+        let is_out =
+            |id: NodeId| [rejected, metrics.vote.leader_id.node_id].contains(&id) || self.sideline_of(id).is_some();
+        let is_needed = metrics.membership_config.voter_ids().filter(|id| *id != self.node_id()).all(is_out);
+        if self.sideline().is_some() && !self.is_leading() && is_needed {
+            campaign(self).await;
+        }
+    }
+
     /// Returns the reason this node is sidelined, or None if it may take charge.
     pub fn sideline(&self) -> Option<Sideline> {
         self.sidelines().own_status()

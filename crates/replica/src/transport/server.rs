@@ -171,10 +171,11 @@ async fn pre_vote(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>,
     if node.network().elections().is_leader_alive(Instant::now()) {
         return Ok(codec::encode(&VoteResponse::<Types>::new(node.metrics().vote, None, false)));
     }
-    let asked = request.last_log_id;
+    let (candidate, asked) = (request.vote.leader_id.node_id, request.last_log_id);
     let response = node.raft().pre_vote(request).await;
     if response.as_ref().is_ok_and(|response| !response.vote_granted && response.last_log_id > asked) {
         node.notify_candidate_rejected();
+        node.stand_in_for(candidate).await;
     }
     encoded(response)
 }

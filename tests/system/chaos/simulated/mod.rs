@@ -71,6 +71,12 @@ fn only_leader_on_lost_machine_is_replaced_before_election_timeout() {
     });
 }
 
+/// The delayed leader has sent its last entries only to the witness, which must therefore lead for a moment.
+#[test]
+fn witness_campaigns_once_it_has_refused_only_candidate() {
+    run_on_processors(1, || drop(simulate(603, &Scenario::draw(603)).unwrap()));
+}
+
 /// Row 44 of the failure catalogue.
 #[test]
 fn leader_with_dead_broker_connections_hands_over() {
