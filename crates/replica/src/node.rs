@@ -225,6 +225,11 @@ impl RaftNode {
         *self.0.replica.applied().borrow()
     }
 
+    /// Returns the last index that a leader has reported as committed, or 0. This replica may not have that entry yet.
+    pub fn find_cluster_commit(&self) -> u64 {
+        self.with_metrics(|metrics| metrics.cluster_committed.map_or(0, |id| id.index))
+    }
+
     /// Subscribes to every kitchen entry that is applied from now on. If a subscriber lags by a few thousand entries, it gets a `Lagged`
     /// error and must catch up with `events_after`.
     pub fn subscribe_events(&self) -> broadcast::Receiver<Arc<Observed>> {

@@ -36,6 +36,8 @@ pub struct Observer {
     isolated: Onset,
     /// The Raft term to which `isolated` refers.
     term: u64,
+    /// The last entry that this replica has missed while it was cut off.
+    missed_index: u64,
 }
 
 /// The inputs to the headline that are not part of the replicated state.
@@ -92,6 +94,7 @@ impl Observer {
         // The leader comes first, because it is known to be running.
         let mut nodes = leader.into_iter().chain(node.peers().into_keys());
         self.observe_isolation(node.status().term, is_cut_off, now);
+        let is_cut_off = self.observe_backlog(node, is_cut_off);
         let outdated = list_outdated_members(node);
         let are_rules_held = self.old_rules.update(!outdated.is_empty() && !is_cut_off, now).exceeds(OLD_RULES_MS, now);
         let stalls = node.list_stalls();
@@ -130,6 +133,12 @@ impl Observer {
     /// Returns true if this replica has no contact with a majority in `term`. Raft keeps naming the last leader of such a term.
     pub fn is_isolated(&self, term: u64) -> bool {
         self.term == term && self.isolated.exceeds(ISOLATED_MS, boottime_ms())
+    }
+
+    /// Returns true until a replica that was cut off has applied what it has missed. It hears its leader again before that.
+    pub(crate) fn observe_backlog(&mut self, node: &RaftNode, is_cut_off: bool) -> bool {
+        self.missed_index = if is_cut_off { u64::MAX } else { self.missed_index.min(node.find_cluster_commit()) };
+        node.watch_status().borrow().applied.unwrap_or(0) < self.missed_index
     }
 
     fn observe_isolation(&mut self, term: u64, is_cut_off: bool, now: Millis) {

@@ -77,6 +77,14 @@ fn witness_campaigns_once_it_has_refused_only_candidate() {
     run_on_processors(1, || drop(simulate(603, &Scenario::draw(603)).unwrap()));
 }
 
+/// The follower hears its leader again before it has the entries of the last minute, in which the ovens were emptied.
+#[test]
+fn follower_raises_no_alarm_while_it_catches_up() {
+    let cut = Cut { service: Service::Raft, from: 1, to: Some(2), barrier: Barrier::Silence };
+    let scenario = Case { cut, has_witness: true, has_maintenance: false }.describe(214, 60_000);
+    run_on_processors(1, || drop(simulate(214, &scenario).unwrap()));
+}
+
 /// Row 44 of the failure catalogue.
 #[test]
 fn leader_with_dead_broker_connections_hands_over() {

@@ -31,7 +31,9 @@ const ASK_AFTER: Duration = Duration::from_secs(1);
 pub(super) async fn keep_asking(inner: Weak<Inner>) {
     let mut cut_off_at = None;
     while let Some(api) = inner.upgrade().map(Api).filter(|api| !api.sources().stop.is_cancelled()) {
-        cut_off_at = cut_off(&api).await.map(|_| cut_off_at.unwrap_or_else(Instant::now));
+        let is_cut_off = cut_off(&api).await.is_some();
+        let is_behind = api.0.observer.lock().observe_backlog(api.node(), is_cut_off);
+        cut_off_at = is_behind.then(|| cut_off_at.unwrap_or_else(Instant::now));
         let is_due = cut_off_at.is_some_and(|at: Instant| at.elapsed() >= ASK_AFTER);
         let elsewhere = if is_due { ask_all(&api).await } else { Elsewhere::Unknown };
         *api.0.elsewhere.lock() = elsewhere;
