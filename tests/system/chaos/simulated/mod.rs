@@ -85,6 +85,12 @@ fn follower_raises_no_alarm_while_it_catches_up() {
     run_on_processors(1, || drop(simulate(214, &scenario).unwrap()));
 }
 
+/// The new node asks the address of the one that it replaces, and so hears its own answer while it catches up.
+#[test]
+fn replacement_reports_no_standstill_while_it_catches_up() {
+    run_on_processors(1, || drop(simulate(265, &Scenario::draw(265)).unwrap()));
+}
+
 /// Row 44 of the failure catalogue.
 #[test]
 fn leader_with_dead_broker_connections_hands_over() {

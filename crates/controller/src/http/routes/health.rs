@@ -81,7 +81,9 @@ pub async fn readyz(
     let is_relevant = demands.control || replica.is_control_lost || replica.control == Control::DevicesOff;
     findings.extend(describe_standstill(&api, &replica).filter(|_| is_relevant && cut_off.is_none()));
     findings.extend(replica.is_cooking_stuck.then(|| "orders are waiting, but no pizza advances".to_owned()));
-    let is_standing_still = api.node().with_kitchen(|kitchen| replica.is_standing_still(kitchen, wall_ms()));
+    // A replica that is still catching up knows nothing of the devices, and the others would believe its header.
+    let is_standing_still =
+        !replica.is_cut_off && api.node().with_kitchen(|kitchen| replica.is_standing_still(kitchen, wall_ms()));
     let header = cut_off.as_ref().map(|_| CUT_OFF_HEADER).or(is_standing_still.then_some(STANDSTILL_HEADER));
     // This route requires no token, but the full headline can contain device and staff names. Show the full headline only to callers that
     // have access to `/v1/headline`.
