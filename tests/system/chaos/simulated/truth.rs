@@ -15,6 +15,8 @@ const ALARM_MS_MIN: u64 = 3_000;
 const ALARM_LAG_MS: u64 = 2_000;
 /// The report knows the devices' last lease to within one heartbeat.
 const REPORT_ERROR_MS: u64 = 1_000;
+/// The devices that prepare, bake and finish pizzas.
+const STAGES: [&[&str]; 3] = [&["robot1", "robot2"], &["oven1", "oven2", "oven3"], &["robot3", "robot4"]];
 
 /// One response to `/v1/headline`.
 #[derive(Debug, Serialize, Deserialize)]
@@ -41,8 +43,12 @@ impl Look {
 
 /// Returns the times between two leases, counting those of all devices together.
 fn list_gaps(history: &History) -> Vec<Range<u64>> {
-    let mut times: Vec<u64> =
-        history.devices().filter(|(_, fact)| fact.event == "answered").map(|(_, fact)| fact.t_ms).collect();
+    list_gaps_of(history, |_| true)
+}
+
+fn list_gaps_of(history: &History, is_counted: impl Fn(&str) -> bool) -> Vec<Range<u64>> {
+    let leases = history.devices().filter(|(_, fact)| fact.event == "answered" && is_counted(&fact.device));
+    let mut times: Vec<u64> = leases.map(|(_, fact)| fact.t_ms).collect();
     times.sort_unstable();
     times.windows(2).map(|pair| pair[0]..pair[1]).collect()
 }
@@ -51,6 +57,7 @@ fn list_gaps(history: &History) -> Vec<Range<u64>> {
 pub fn check_headlines(history: &History, looks: &[Look]) -> Result<u64> {
     ensure!(!looks.is_empty(), "no headline was read");
     let gaps = list_gaps(history);
+    let stage_gaps = STAGES.map(|stage| list_gaps_of(history, |device| stage.contains(&device))).concat();
     let mut longest_ms = 0;
     for look in looks {
         let Range { start, end } = look.span_ms;
@@ -60,6 +67,8 @@ pub fn check_headlines(history: &History, looks: &[Look]) -> Result<u64> {
         }
         let justifies =
             |gap: &Range<u64>| gap.start + ALARM_MS_MIN <= end.min(gap.end) && start <= gap.end + ALARM_LAG_MS;
+        // A kitchen also stands still if only one of its stages gets no lease.
+        let gaps = if look.says("unheard") { &stage_gaps } else { &gaps };
         ensure!(!(look.says("nobody") || look.says("silent")) || gaps.iter().any(justifies), "false alarm: {look:?}");
     }
     Ok(longest_ms)
