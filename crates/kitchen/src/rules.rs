@@ -402,6 +402,8 @@ predicates! {
     limits_discards: Self::UNATTENDED_RECOVERY,
     /// A topping line is emptied after a failed task, because the order of its pizzas is in doubt.
     clears_lines_in_doubt: Self::UNATTENDED_RECOVERY,
+    /// After a failed or cancelled task, a gripper that seems empty gets time to show its pizza.
+    doubts_empty_grippers: Self::UNATTENDED_RECOVERY,
     /// A robot that has failed is benched only for its own trial pizza, and only for a while.
     ends_probations: Self::UNATTENDED_RECOVERY,
     /// After an outage of unknown length, a timed unload is not compared with the bake's planned end, which would blame the oven.

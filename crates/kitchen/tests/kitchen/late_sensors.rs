@@ -1,6 +1,6 @@
 //! Tests sensors that show a motion only after the robot has reported its end.
 
-use brigade_kitchen::{OrderStatus, PizzaState, Question};
+use brigade_kitchen::{Event, OrderStatus, PizzaState, Question};
 
 use crate::line::Line;
 
@@ -27,6 +27,28 @@ fn late_sensor_causes_no_question_failure_or_remake() {
         let failures: u64 = line.kitchen().devices().map(|device| device.failures_total).sum();
         let remakes = line.world.started.keys().filter(|attempt| attempt.task.pizza.generation > 0).count();
         assert_eq!((line.kitchen().incidents().count(), failures, remakes), (0, 0, 0), "{device} {during:?}");
+        line.assert_sound();
+    }
+}
+
+#[test]
+fn gripper_gets_no_new_pizza_before_its_sensor_shows_abandoned_one() {
+    for is_cancelled in [true, false] {
+        let mut line = Line::new(1, 1, 1, 0);
+        line.device("b1").faults.lags = true;
+        line.device("b1").faults.fail = u32::from(!is_cancelled);
+        line.order("o1", &["plain"]);
+        line.order("o2", &["plain"]);
+        line.until("the robot has the dough", |line| !line.world.lanes.is_empty());
+        if is_cancelled {
+            line.cancel("o1");
+        }
+        line.pass(2_500);
+        let opened = line.events.iter().filter(|event| matches!(event, Event::AttemptOpened { .. })).count();
+        assert_eq!(opened, 1, "{}", line.tail(40));
+        line.device("b1").faults.lags = false;
+        line.until("the other order is ready", |line| line.end_of("o2") == Some(OrderStatus::Ready));
+        assert_eq!(line.kitchen().incidents().count(), 0);
         line.assert_sound();
     }
 }
