@@ -94,20 +94,26 @@ fn replacement_reports_no_standstill_while_it_catches_up() {
 /// Row 44 of the failure catalogue.
 #[test]
 fn leader_with_dead_broker_connections_hands_over() {
-    cut_from_all_boxes(Service::Mqtt, 1, false);
+    cut_from_all_boxes(Service::Mqtt, 1, false, None);
 }
 
 /// Row 71. The only box that may take charge loses its brokers, or its place in Raft.
 #[test]
 fn standstill_beside_node_in_maintenance_is_reported_and_recorded() {
-    cut_from_all_boxes(Service::Mqtt, 2, true);
-    cut_from_all_boxes(Service::Raft, 2, true);
+    // Only its probes tell the leader that it has lost the brokers, because the connections stay open.
+    cut_from_all_boxes(Service::Mqtt, 2, true, Some("no_broker"));
+    cut_from_all_boxes(Service::Raft, 2, true, None);
 }
 
-fn cut_from_all_boxes(service: Service, from: u64, has_maintenance: bool) {
+/// The first alarm of box `from` must name `cause`.
+fn cut_from_all_boxes(service: Service, from: u64, has_maintenance: bool, cause: Option<&str>) {
     let cut = Cut { service, from, to: None, barrier: Barrier::Silence };
     let scenario = Case { cut, has_witness: true, has_maintenance }.describe(0, DEFAULT_CUT_S * 1_000);
-    run_on_processors(1, || drop(simulate(0, &scenario).unwrap()));
+    run_on_processors(1, || {
+        let looks = simulate(0, &scenario).unwrap().looks;
+        let alarm = looks.iter().find(|look| look.machine == from && look.level == "alarm");
+        assert!(cause.is_none_or(|cause| alarm.is_some_and(|alarm| alarm.says(cause))), "{alarm:?}");
+    });
 }
 
 fn read(name: &str) -> Option<u64> {
