@@ -402,7 +402,7 @@ predicates! {
     limits_discards: Self::UNATTENDED_RECOVERY,
     /// A topping line is emptied after a failed task, because the order of its pizzas is in doubt.
     clears_lines_in_doubt: Self::UNATTENDED_RECOVERY,
-    /// After a failed or cancelled task, a gripper that seems empty gets time to show its pizza.
+    /// After a failed or cancelled task, the gripper gets time to show a pizza that no sensor sees.
     doubts_empty_grippers: Self::UNATTENDED_RECOVERY,
     /// A robot that has failed is benched only for its own trial pizza, and only for a while.
     ends_probations: Self::UNATTENDED_RECOVERY,

@@ -54,6 +54,17 @@ fn gripper_gets_no_new_pizza_before_its_sensor_shows_abandoned_one() {
 }
 
 #[test]
+fn failed_unload_is_repeated_without_wait_if_oven_still_shows_pizza() {
+    let mut line = Line::new(1, 1, 1, 0);
+    line.device("a1").faults.fail = 1;
+    line.order("o1", &["plain"]);
+    line.until("the unload has failed", |line| line.known("a1").failures_total == 1);
+    assert!(line.known("a1").lanes.values().all(|lane| lane.content.is_none()), "{}", line.tail(40));
+    line.until("the order is ready", |line| line.end_of("o1") == Some(OrderStatus::Ready));
+    line.assert_sound();
+}
+
+#[test]
 fn sensor_that_never_clears_is_reported() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);

@@ -75,15 +75,15 @@ pub(crate) fn is_unsettled(kitchen: &Kitchen, place: &Place) -> bool {
     kitchen.sensors.get(place).is_some_and(|it| content() != it.pizza.map(Content::Pizza))
 }
 
-/// Notes the readings that the end of an attempt should lead to. After a failure, the kitchen trusts the sensors, except that a gripper
-/// which seems empty may have taken its pizza a moment ago.
+/// Notes the readings that the end of an attempt should lead to. After a failure, the kitchen trusts the sensors, except that a pizza
+/// which none of them shows may have reached the gripper a moment ago.
 pub(crate) fn expect_readings(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
     let (id, job) = (attempt.id.task.pizza, attempt.id.task.job);
     // A recalled name is only a guess, and does not prove that the slot is empty.
     let is_guess = kitchen.devices.lane(attempt.lane()).is_some_and(|lane| lane.recalled.is_some());
     let is_in_gripper = kitchen.devices.holds(attempt.lane(), id) && !is_guess;
-    let seems_empty = kitchen.devices.lane(attempt.lane()).is_some_and(|lane| lane.content.is_none());
-    let is_in_doubt = seems_empty && kitchen.rules().doubts_empty_grippers();
+    let seems_empty = |place| kitchen.devices.lane(place).is_some_and(|lane| lane.content.is_none());
+    let is_in_doubt = attempt.touches.iter().all(seems_empty) && kitchen.rules().doubts_empty_grippers();
     let expected: &[Option<PizzaId>] = match (job, outcome) {
         (Job::Bake | Job::InspectPrep | Job::InspectBake | Job::InspectFinish, _) | (_, Outcome::NotStarted(_)) => {
             return;
