@@ -84,7 +84,10 @@ fn nothing_is_loaded_while_robots_are_jammed_and_cook_is_away() {
     for (key, count) in expected {
         assert_eq!(report[key], count, "{key} in {report}");
     }
-    assert!(report["jams"].as_u64() > Some(0) && output.status.success(), "{report}");
+    assert!(report["jams"].as_u64() > Some(0) && report["made_twice"] == 0, "{report}");
+    assert_eq!(report["invariants_broken"], 0, "{report}");
+    // At this speed, a baked pizza burns after 2 s, which a busy machine can miss even before the jam. The demo then fails by design.
+    assert_eq!(output.status.success(), report["burnt"] == report["burnt_in_jams"], "{report}");
     assert!(String::from_utf8_lossy(&output.stderr).contains("The cook is back"));
 }
 
