@@ -63,7 +63,7 @@ fix: ## Fix formatting and lints where possible
 	scripts/lint --format
 
 build: deps ## Build the program
-	@[ -e $(TARGET)/debug/brigade ] || echo "The first build compiles RocksDB and all libraries. It takes 10 to 20 minutes on two cores."
+	@[ -e $(TARGET)/debug/brigade ] || echo "The first build compiles RocksDB and all libraries. It takes a while: see the build times in docs/develop/performance.md."
 	$(CARGO) build
 
 docs: ## Build the documentation site in target/book
