@@ -120,7 +120,7 @@ impl Api {
         (config, upkeep): (Option<Arc<Config>>, Option<Arc<Upkeep>>),
     ) -> Self {
         let api = Self(Arc::new(Inner {
-            client: peers::client(&sources.dialer),
+            client: peers::client(&sources.dialer, sources.node.options().election_max_ms),
             gate: access::Gate::new(sources.access.requests_per_s, sources.access.failures_per_min),
             sources,
             config,

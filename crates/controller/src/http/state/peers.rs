@@ -10,10 +10,16 @@ use super::Api;
 /// Timeout for a forwarded request. Must exceed the proposal timeout.
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(8);
 
+/// Shortest timeout for connecting.
+const CONNECT_TIMEOUT_MIN: Duration = Duration::from_millis(500);
+
 /// Builds the HTTP client for forwarding. The client closes idle connections before the remote replica would.
-pub fn client(dialer: &Dialer) -> reqwest::Client {
+///
+/// Connecting may take a whole election timeout, because a leader that responds that late can still keep its place.
+pub fn client(dialer: &Dialer, election_max_ms: u64) -> reqwest::Client {
     let builder = dialer.http().redirect(reqwest::redirect::Policy::none());
-    let builder = builder.connect_timeout(Duration::from_millis(500)).timeout(FORWARD_TIMEOUT);
+    let connect_timeout = CONNECT_TIMEOUT_MIN.max(Duration::from_millis(election_max_ms));
+    let builder = builder.connect_timeout(connect_timeout).timeout(FORWARD_TIMEOUT);
     builder.pool_idle_timeout(Duration::from_secs(5)).build().expect("the options of the HTTP client are valid")
 }
 
