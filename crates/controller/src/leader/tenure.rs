@@ -5,18 +5,20 @@
 //! use this code.
 
 use std::fmt;
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
+use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
 use brigade_kitchen::{Command, Epoch, NodeId, Reply};
 use brigade_net::clock::boottime_ms;
-use brigade_net::task::{Task, with_clone};
+use brigade_net::task::{Task, expect_wait, with_clone};
 use brigade_protocol::LeaderState;
 use brigade_replica::{ProposeError, RaftNode, Stage};
 
@@ -32,6 +34,9 @@ use super::liveness::heartbeats::HeartbeatRecorder;
 use super::memory::Memory;
 use super::{HandOverRequest, Options, Status, backend_sync, serve};
 use crate::forecasts::Forecasts;
+
+/// Number of election timeouts for which a broken tenure waits for an audition. That is enough for one, and for its late response.
+const AUDITION_TIMEOUTS: u32 = 3;
 
 /// Reason why a tenure ended.
 #[derive(Debug)]
@@ -226,6 +231,8 @@ impl Tenure {
         tasks.spawn(Task::restartable("rules", with_clone(shared.clone(), rules::run)));
         tasks.spawn(Task::restartable("deaf-devices", with_clone(shared.clone(), deaf_devices::run)));
         let mut monitor = Task::essential("monitor", serve::monitor(shared.clone())).spawn();
+        let ended = CancellationToken::new();
+        let mut better = pin!(promptness::wait_for_better_node(shared.clone(), &ended));
         let end = tokio::select! {
             () = serve::intake(shared, &mut connections.inbox) => EndOfTenure::Broken,
             () = stop.cancelled() => EndOfTenure::Stopped,
@@ -233,17 +240,24 @@ impl Tenure {
             () = wait_until_replaced(shared) => EndOfTenure::Replaced,
             () = connections.endpoints.clone().wait_for_change(&shared.node) => EndOfTenure::Reconfigured,
             () = rivals.run() => EndOfTenure::Renewed,
-            better = promptness::wait_for_better_node(shared.clone()) => EndOfTenure::Slow(better),
+            Some(better) = &mut better => EndOfTenure::Slow(better),
             end = &mut monitor => end.unwrap_or(EndOfTenure::Broken),
             _ = tasks.join_next() => EndOfTenure::Broken,
         };
         monitor.abort();
+        ended.cancel();
         // A task that blocks its thread can't be ended, and this node must not claim to be in charge meanwhile.
         shared.status.send_modify(|status| status.in_charge = false);
         tasks.shutdown().await;
         [Stage::Sent, Stage::Confirmed].into_iter().for_each(|stage| shared.node.note_waiting(stage, None));
         match end {
             EndOfTenure::Broken if shared.attention.has_lapsed() => EndOfTenure::Paused,
+            // Slowness also breaks a tenure. If this node took charge again at once, its audition would begin anew each time.
+            EndOfTenure::Broken => {
+                let patience = AUDITION_TIMEOUTS * shared.node.measure_election_timeout();
+                expect_wait(patience);
+                timeout(patience, better).await.ok().flatten().map_or(EndOfTenure::Broken, EndOfTenure::Slow)
+            }
             end => end,
         }
     }

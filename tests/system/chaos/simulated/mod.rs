@@ -23,7 +23,7 @@ use rustix::thread::{CpuSet, sched_getaffinity, sched_getcpu, sched_setaffinity}
 
 use crate::chaos::harness::program;
 use partial::{Case, Cut, Service};
-use scenario::{Fault, Kind, Scenario, Target};
+use scenario::{Fault, Kind, Scenario, Site, Target};
 use verdict::{Outcome, simulate};
 
 /// As many seeds as take about two minutes of one processor.
@@ -75,6 +75,26 @@ fn only_leader_on_lost_machine_is_replaced_before_election_timeout() {
 #[test]
 fn witness_campaigns_once_it_has_refused_only_candidate() {
     run_on_processors(1, || drop(simulate(603, &Scenario::draw(603)).unwrap()));
+}
+
+/// With a distant witness, an audition takes so long that the delayed leader's tenure breaks before it ends.
+#[test]
+fn slow_leader_hands_over_although_its_tenure_breaks() {
+    run_on_processors(1, || {
+        let outcome = simulate(8_905_821, &Scenario::draw(8_905_821)).unwrap();
+        let charges = outcome.history.replicas().filter(|(_, f)| matches!(f.deed, ReplicaEvent::TookCharge { .. }));
+        let during_fault = charges.filter(|(_, fact)| outcome.injected[0].span_ms.contains(&fact.t_ms));
+        assert_eq!(during_fault.map(|(_, fact)| fact.replica).collect::<Vec<_>>(), [2]);
+    });
+}
+
+/// A round trip between the two takes more than half a second, which the site's timers tolerate for a long time.
+#[test]
+fn distant_witness_forwards_orders_to_delayed_leader() {
+    let faults = vec![Fault { kind: Kind::Delay { ms: 246 }, target: Target::Leader, span_ms: 1_182..13_000 }];
+    let site = Site { witness_ms: Some(35), ..Scenario::draw(448).site };
+    let scenario = Scenario { site, faults, goal: None };
+    run_on_processors(1, || drop(simulate(14, &scenario).unwrap()));
 }
 
 /// The follower hears its leader again before it has the entries of the last minute, in which the ovens were emptied.

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until};
+use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
 use brigade_kitchen::NodeId;
@@ -95,11 +96,13 @@ pub(in crate::leader) fn is_quorum_overdue(node: &RaftNode) -> bool {
 }
 
 /// Returns the node that should take charge instead of this one. Until then, keeps the announcement of slowness up to date.
-pub(in crate::leader) async fn wait_for_better_node(shared: Arc<Shared>) -> NodeId {
+///
+/// Once `ended` is cancelled, it only finishes an audition that has begun, and returns None if that finds nobody.
+pub(in crate::leader) async fn wait_for_better_node(shared: Arc<Shared>, ended: &CancellationToken) -> Option<NodeId> {
     let (mut audition_at, mut was_announced) = (Instant::now(), false);
     shared.node.announce_slowness(false);
     loop {
-        watch_round(&shared).await;
+        ended.run_until_cancelled(watch_round(&shared)).await?;
         let has_majority = shared.node.is_heard_within(4 * shared.node.measure_election_timeout());
         let voters = shared.node.status().voters.len();
         let is_slow = shared.promptness.lock().end_round(has_majority, voters);
@@ -116,7 +119,7 @@ pub(in crate::leader) async fn wait_for_better_node(shared: Arc<Shared>) -> Node
             let unfit = shared.promptness.lock().unfit.clone();
             if let Some(better) = shared.node.choose_prompt_successor(&unfit).await {
                 shared.node.announce_slowness(false);
-                return better;
+                return Some(better);
             }
             audition_at = Instant::now() + RARE_AUDITION;
         }
