@@ -77,7 +77,7 @@ fn witness_campaigns_once_it_has_refused_only_candidate() {
     run_on_processors(1, || drop(simulate(603, &Scenario::draw(603)).unwrap()));
 }
 
-/// With a distant witness, an audition takes so long that the delayed leader's tenure breaks before it ends.
+/// With a distant witness, an audition takes long. The delayed leader's tenure breaks in the middle of it.
 #[test]
 fn slow_leader_hands_over_although_its_tenure_breaks() {
     run_on_processors(1, || {
@@ -114,24 +114,26 @@ fn replacement_reports_no_standstill_while_it_catches_up() {
 /// Row 44 of the failure catalogue. Without its probes, the leader would need about 4 s to hand over.
 #[test]
 fn leader_with_dead_broker_connections_hands_over() {
-    cut_from_all_boxes(Service::Mqtt, 1, false, 3_000);
+    cut_from_all_boxes(Service::Mqtt, 1, false, |Outcome { waited_ms, .. }| {
+        assert!(waited_ms <= 3_000, "the longest wait was {waited_ms} ms");
+    });
 }
 
 /// Row 71. The only box that may take charge loses its brokers, or its place in Raft.
 #[test]
 fn standstill_beside_node_in_maintenance_is_reported_and_recorded() {
-    cut_from_all_boxes(Service::Mqtt, 2, true, u64::MAX);
-    cut_from_all_boxes(Service::Raft, 2, true, u64::MAX);
+    cut_from_all_boxes(Service::Mqtt, 2, true, |Outcome { looks, .. }| {
+        let alarm = looks.iter().find(|look| look.machine == 2 && look.level == "alarm");
+        assert!(alarm.is_some_and(|alarm| alarm.says("no_broker")), "{alarm:?}");
+    });
+    cut_from_all_boxes(Service::Raft, 2, true, drop);
 }
 
-/// No device may wait longer than `limit_ms`, even if the general limit is higher.
-fn cut_from_all_boxes(service: Service, from: u64, has_maintenance: bool, limit_ms: u64) {
+/// `check` adds to the checks that every simulation must pass.
+fn cut_from_all_boxes(service: Service, from: u64, has_maintenance: bool, check: fn(Outcome)) {
     let cut = Cut { service, from, to: None, barrier: Barrier::Silence };
     let scenario = Case { cut, has_witness: true, has_maintenance }.describe(0, DEFAULT_CUT_S * 1_000);
-    run_on_processors(1, || {
-        let waited_ms = simulate(0, &scenario).unwrap().waited_ms;
-        assert!(waited_ms <= limit_ms, "the longest wait was {waited_ms} ms");
-    });
+    run_on_processors(1, || check(simulate(0, &scenario).unwrap()));
 }
 
 fn read(name: &str) -> Option<u64> {
