@@ -35,7 +35,7 @@ use super::memory::Memory;
 use super::{HandOverRequest, Options, Status, backend_sync, serve};
 use crate::forecasts::Forecasts;
 
-/// Number of election timeouts for which a broken tenure waits for an audition. That is enough for one, and for its late response.
+/// Number of election timeouts for which a broken tenure waits for an audition. This also allows for a slow link to the candidate.
 const AUDITION_TIMEOUTS: u32 = 3;
 
 /// Reason why a tenure ended.

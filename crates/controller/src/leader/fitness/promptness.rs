@@ -97,7 +97,7 @@ pub(in crate::leader) fn is_quorum_overdue(node: &RaftNode) -> bool {
 
 /// Returns the node that should take charge instead of this one. Until then, keeps the announcement of slowness up to date.
 ///
-/// Once `ended` is cancelled, it only finishes an audition that has begun, and returns None if that finds nobody.
+/// Returns None once `ended` is cancelled. An audition in progress is finished first, and can still return a node.
 pub(in crate::leader) async fn wait_for_better_node(shared: Arc<Shared>, ended: &CancellationToken) -> Option<NodeId> {
     let (mut audition_at, mut was_announced) = (Instant::now(), false);
     shared.node.announce_slowness(false);
