@@ -9,14 +9,21 @@ def cut_off_box_names_another_and_passes_orders_on(network):
     boxes = kitchen.open_boxes(network)
     kitchen.pair_devices(network, boxes[0])
     kitchen.wait_until_redundant(boxes[0])
-    leader = find_leader(boxes)
-    box, other = (box for box in boxes if box is not leader)
-    # The brokers stay in reach, because a leader that lost the devices on this box would hand over.
+    # On a busy machine, the leader may change. Unless it is the third box, one of the first two is then still cut off.
+    first, second, other = boxes
+    read(other, "cluster maintenance --node 3 on")
+    find_leader([first, second])
+    # The brokers stay in reach, because a leader that lost the devices on the other box would hand over.
     for side in ("sport", "dport"):
-        configure(f"rule add to {leader.address} ipproto tcp {side} 7300-7400 blackhole", box.prefix)
-    said = []
-    wait_for("the box to notice", lambda: said.append(read_headline(box)) or "is cut off" in said[-1])
-    assert other.address in said[-1] and not any("Nobody controls" in text for text in said), said
+        configure(f"rule add to {first.address} ipproto tcp {side} 7300-7400 blackhole", second.prefix)
+
+    def names_other(box):
+        text = read_headline(box)
+        assert "Nobody controls" not in text, text
+        # A box may know that it is cut off before another has answered it.
+        return "is cut off" in text and other.address in text
+
+    box = wait_for("a box to name the third", lambda: next(filter(names_other, [first, second]), None))
     kitchen.cook(box, "relayed")
     kitchen.check_motions(network, 1)
 
