@@ -9,27 +9,28 @@ def cut_off_box_names_another_and_passes_orders_on(network):
     boxes = kitchen.open_boxes(network)
     kitchen.pair_devices(network, boxes[0])
     kitchen.wait_until_redundant(boxes[0])
-    # On a busy machine, the leader may change. Unless it is the third box, one of the first two is then still cut off.
-    first, second, other = boxes
-    read(other, "cluster maintenance --node 3 on")
+    # The third box must not lead: it reaches both others, so no box would be cut off.
+    first, second, third = boxes
+    read(third, "cluster maintenance --node 3 on")
     find_leader([first, second])
-    # The brokers stay in reach, because a leader that lost the devices on the other box would hand over.
+    # The brokers stay in reach, because a leader that lost some devices would hand over.
     for side in ("sport", "dport"):
         configure(f"rule add to {first.address} ipproto tcp {side} 7300-7400 blackhole", second.prefix)
 
-    def names_other(box):
+    def names_third(box):
         text = read_headline(box)
         assert "Nobody controls" not in text, text
         # A box may know that it is cut off before another has answered it.
-        return "is cut off" in text and other.address in text
+        return "is cut off" in text and third.address in text
 
-    box = wait_for("a box to name the third", lambda: next(filter(names_other, [first, second]), None))
+    # On a busy machine, the leader may change, so either box can be the one that is cut off.
+    box = wait_for("a box to name the third", lambda: next(filter(names_third, [first, second]), None))
     kitchen.cook(box, "relayed")
     kitchen.check_motions(network, 1)
 
     box.set_connected(False)
     wait_for("the box to doubt", lambda: box.start("brigade ctl status").prints("can't tell whether the kitchen"))
-    kitchen.cook(other, "meanwhile")
+    kitchen.cook(third, "meanwhile")
 
 
 def replaced_box_is_told_so_and_stops(network):
