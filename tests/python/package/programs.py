@@ -3,6 +3,7 @@
 Each PATH is a Debian package, a tarball, or a program such as the one that `cargo install` has built.
 """
 
+import json
 import os
 import subprocess
 import sys
@@ -26,15 +27,29 @@ def unpack(path, folder):
     return next(found for found in folder.rglob("brigade") if found.is_file())
 
 
+def build_environment(home):
+    return {"HOME": str(home), "BRIGADE_DIR": str(home / "node"), "PATH": os.defpath}
+
+
 def run_until(words, text, home):
     """Runs a command until it prints `text`. It must then stop cleanly."""
     log, limit = home / "log", time.monotonic() + PATIENCE_S
-    environment = {"HOME": str(home), "BRIGADE_DIR": str(home / "node"), "PATH": os.defpath}
+    environment = build_environment(home)
     with log.open("w") as file, subprocess.Popen(words, cwd=home, env=environment, stdout=file, stderr=file) as process:
         while text not in log.read_text() and process.poll() is None and time.monotonic() < limit:
             time.sleep(0.1)
         process.terminate()
     assert text in log.read_text() and process.returncode == 0, log.read_text()
+
+
+def cook_through_killed_leader(program, home):
+    """Judges the report, not the exit code: on a busy machine, a pizza may burn and be remade, which fails the demo."""
+    words = [program, "demo", "--random-ports", "--orders=3", "--pizzas=2", "--kill-leader-times=1", "--exit", "--json"]
+    demo = subprocess.run(words, cwd=home, env=build_environment(home), capture_output=True, text=True)
+    assert demo.stdout.endswith("}\n"), demo.stdout + demo.stderr
+    report = json.loads(demo.stdout.splitlines()[-1])
+    expected = {"completed": 3, "pizzas_delivered": 6, "lost": 0, "made_twice": 0, "unfit_handed_out": 0}
+    assert report.items() >= expected.items() and report["failovers"] > 0, report
 
 
 def main(paths):
@@ -43,8 +58,9 @@ def main(paths):
             home = Path(folder)
             program = unpack(Path(path).absolute(), home)
             run_until([program, "demo", "--random-ports"], "http://127.0.0.1:", home)
+            cook_through_killed_leader(program, home)
             run_until([program, "init", "main-street", "--address=127.0.0.1", *ANY_PORTS], "in the foreground", home)
-            print(f"{Path(path).name}: `brigade demo` and `brigade init` work")
+            print(f"{Path(path).name}: `brigade demo` cooks through a killed leader, and `brigade init` works")
 
 
 if __name__ == "__main__":
