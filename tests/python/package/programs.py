@@ -43,13 +43,13 @@ def run_until(words, text, home):
 
 
 def cook_through_killed_leader(program, home):
-    """Judges the report, not the exit code: on a busy machine, a pizza may burn and be remade, which fails the demo."""
+    """Ignores the exit code, because a burnt pizza fails the demo, and one can burn on a busy machine."""
     words = [program, "demo", "--random-ports", "--orders=3", "--pizzas=2", "--kill-leader-times=1", "--exit", "--json"]
     demo = subprocess.run(words, cwd=home, env=build_environment(home), capture_output=True, text=True)
     assert demo.stdout.endswith("}\n"), demo.stdout + demo.stderr
     report = json.loads(demo.stdout.splitlines()[-1])
-    expected = {"completed": 3, "pizzas_delivered": 6, "lost": 0, "made_twice": 0, "unfit_handed_out": 0}
-    assert report.items() >= expected.items() and report["failovers"] > 0, report
+    assert report["completed"] == 3 and report["pizzas_delivered"] == 6 and report["failovers"] > 0, report
+    assert not any(report[key] for key in ("lost", "made_twice", "unfit_handed_out", "invariants_broken")), report
 
 
 def main(paths):
