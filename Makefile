@@ -6,8 +6,8 @@
 CARGO  ?= cargo
 DEMO   ?=
 SEEDS  ?= 10000
-# The commit of release 0.5.0.
-LAST_RELEASE ?= 272991fd
+# The commit of release 0.6.0.
+LAST_RELEASE ?= 0643b370
 # The commit of release 0.2.0, whose kitchens the backend benchmark can imitate.
 RECORDED_RELEASE := 6a7ebbb5
 # The commit of release 0.3.0. `make long-month` starts from it, because its `init`, `join` and pairing made the oldest directories.

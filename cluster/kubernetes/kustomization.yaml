@@ -3,7 +3,7 @@ kind: Kustomization
 resources: [services.yaml, statefulset.yaml]
 
 images:
-  - { name: brigade, newName: registry.example/brigade, newTag: 0.6.0 }
+  - { name: brigade, newName: registry.example/brigade, newTag: 0.7.0 }
 
 # Changing the configuration changes the ConfigMap's name, so each pod keeps the old one until it is replaced: see README.md.
 configMapGenerator:
