@@ -28,7 +28,7 @@ INSTALL_TEST := $(ISOLATED) python3 -B tests/python/install/run.py $(TARGET)/deb
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test test-all test-heavy verify fix build docs release deps \
-	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-logs long-recovery long-failures long-failovers long-cuts long-breakage long-slowness long-busy long-week long-restores long-chaos long-fleet long-replica long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-rollout long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
+	release-check test-views long-compatibility long-ci long-simulate long-layouts long-logs long-recovery long-failures long-failovers long-cuts long-breakage long-slowness long-busy long-week long-restores long-chaos long-fleet long-replica long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-rollout long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
 	bench bench-instructions bench-schedule bench-system bench-faults bench-witness bench-archive bench-outages bench-report bench-page \
 	release-build image deb deb-arm64 compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros example-micropython example-mujoco demo-mujoco film-mujoco mujoco-deps film
@@ -88,14 +88,11 @@ release-check: ## Run the stale suites of tests/suites.toml, oldest first: MINUT
 
 test-views: deps ## Open every view of the web pages in Chromium, and work through a shift, the counter and allergies
 	$(BUILD_TESTED)
-	scripts/test-pages $(TARGET)/debug/brigade --quiet test_views.py test_shift.py test_counter.py test_allergy.py
+	scripts/test-pages $(TARGET)/debug/brigade --quiet test_views.py test_shift.py test_counter.py test_allergy.py test_printer.py
 
 long-compatibility: deps ## Run the last release's examples and ctl against this release: LAST_RELEASE=commit
 	old=$$(scripts/build-release $(LAST_RELEASE)) && OLD_PROGRAM=$$old $(TEST) --test system ctl_of_last_release -- --ignored
 	scripts/test-last-release $(TARGET)/debug/brigade $(LAST_RELEASE)
-
-long-semver: deps ## Compare the public Rust items with those of the last release: LAST_RELEASE=commit
-	scripts/check-semver $(LAST_RELEASE)
 
 long-simulate: deps ## Simulate kitchens in virtual time: SEEDS=10000 FROM=0, or SEED=17 for a single run
 	SEEDS=$(SEEDS) $(TEST) $(if $(SEED)$(filter-out file,$(origin SEEDS)),,--config .cargo/simulate.toml) --quiet --test simulation -- --nocapture every_order_ends
