@@ -1,11 +1,11 @@
-// The operator's actions. Stopping the kitchen, handing out an order and reporting work by hand act at once. All others are confirmed in a dialog.
+// The operator's actions. Stopping the kitchen and reporting work by hand act at once. All others are confirmed in a dialog.
 
 import { access } from "./access.js";
 import { decideConflict } from "./allergy-actions.js";
 import { confirm, describeFailure, illustrate } from "./dialog.js";
 import { listItems } from "./items.js";
 import { ask, askAny } from "./link.js";
-import { drawPizzaTicket, toTicket } from "./shift/ticket-data.js";
+import { drawPizzaTicket, toReadingTicket, toTicket } from "./shift/ticket-data.js";
 import { findOrder, left, nameDish, store } from "./store.js";
 import { capital, t, texts, translate } from "./text.js";
 import { drawTicket } from "./ticket.js";
@@ -75,7 +75,7 @@ export async function aboutDevice(d) {
 
 const listWishes = o => [drawTicket({ ...toTicket(o), number: "" })];
 
-const titleOrder = o => t("orders.one", { order: nameOrder(o) });
+export const titleOrder = o => t("orders.one", { order: nameOrder(o) });
 
 export const cancelOrder = o => confirm(titleOrder(o), [choice("cancel_order", `/v1/orders/${o.id}/cancellation`, { danger: true })], listWishes(o), t("dialog.close"));
 
@@ -92,7 +92,6 @@ export function tapOnce(title, send) {
 
 const tap = (title, path, body) => tapOnce(title, () => post(path, body));
 
-export const handOut = o => tap(titleOrder(o), `/v1/orders/${o.id}/collection`);
 export const undoHandOut = o => tap(titleOrder(o), `/v1/orders/${o.id}/collection/undo`);
 
 /** Opens an order in the counter's basket. */
@@ -135,7 +134,7 @@ export const removeSide = (o, at) => confirm(titleOrder(o), [{ label: t("orders.
 export function drawSubject(incident) {
   if (incident.pizza) return drawPizzaTicket(incident.pizza);
   const order = findOrder(incident.order);
-  return order && drawTicket(toTicket(order));
+  return order && drawTicket(incident.kind === "allergy_unread" ? toReadingTicket(order) : toTicket(order));
 }
 
 export function decide(incident, decision) {

@@ -88,8 +88,16 @@ export function drawOthersButton(avoid, exempt, set) {
   );
 }
 
-/** @param {Order} order */
-export const hasConflict = ({ allergy }) => Boolean(allergy?.conflicts.length || allergy?.unread?.length);
+/** The doubts that the hand-out's own dialog settles. */
+const ASKED_AT_HAND_OUT = ["note_unread", "any_allergy"];
+/** The doubts that a ticket names in a line of their own. */
+const NAMED = ["holding_limit", "bake_unconfirmed", "pizza_rejected", "menu_restored"];
+
+/**
+ * Returns true if the kitchen would refuse the hand-out, whatever is confirmed in its dialog.
+ * @param {Order} order
+ */
+export const mustStay = ({ doubts = [] }) => doubts.some(doubt => !ASKED_AT_HAND_OUT.includes(doubt));
 
 /**
  * Returns a sentence for each dish that has a conflict.
@@ -112,7 +120,11 @@ export function describeAllergy(order) {
   return {
     avoid_allergens: findBands(order).whole,
     unread: words.length > 0,
-    conflicts: [...describeConflicts(order, conflicts), ...(unread.length > 0 ? [t("allergy.unread")] : [])],
+    conflicts: [
+      ...describeConflicts(order, conflicts),
+      ...(unread.length > 0 ? [t("allergy.unread")] : []),
+      ...NAMED.filter(doubt => order.doubts?.some(own => own === doubt)).map(doubt => t(`doubt.${doubt}`)),
+    ],
     acceptances: accepted.flatMap(acceptance => describeAcceptance(order, acceptance)),
     note: order.note,
     words: words.filter(text => !notes.some(note => note && note.includes(text))),

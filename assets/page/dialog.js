@@ -14,7 +14,7 @@ let asked = null, opened = 0;
  * Asks for confirmation, then sends the chosen action. `facts` are lines shown above the choices. Choices that the role does not permit are hidden.
  *
  * A choice has `label`, `note`, `path`, `method`, `body` and `danger`. With `place`, the dialog also asks for a device's lane, and with `field`
- * for one more value. With `signed`, name and reason are required; `reason` suggests one. `after` receives the response.
+ * for one more value. With `signed`, name and reason are required; `reason` suggests one. With `unsigned`, neither is asked for. `after` receives the response.
  * `explain` can return a better text for a problem than the general one.
  */
 export function confirm(title, all, facts = [], close = t("dialog.cancel")) {
@@ -47,7 +47,7 @@ function draw() {
     /\/(hold|maintenance)$/.test(chosen?.path) && h("p.warn", { key: "lock-out" }, t("hold.no_lock_out")),
     chosen?.place && h("label.field", { key: "place" }, t("dialog.place"), h("select", { name: "place", required: true }, lanes())),
     chosen?.field && h("label.field", { key: chosen.field.name }, chosen.field.label, h("input", { name: "field", required: true, ...chosen.field.input })),
-    choices.length > 0 && signature(),
+    choices.length > 0 && !chosen?.unsigned && signature(),
     owners.length > 0 && askForOverride(owners),
     fault && h("p.bad", { role: "alert" }, fault),
     h("div.row", { key: "buttons" },
@@ -75,7 +75,7 @@ const askForOverride = owners => h("fieldset", { key: "override" }, h("legend", 
 const lanes = () => (store.devices ?? []).flatMap(d => d.lanes.map(l => h("option", { value: `${d.id}/${l.lane}` }, d.lanes.length > 1 ? `${d.id}/${l.lane}` : d.id)));
 
 function readBody(form, chosen) {
-  const body = { ...chosen.body, actor: form.get("actor").trim(), reason: form.get("reason").trim() };
+  const body = chosen.unsigned ? chosen.body : { ...chosen.body, actor: form.get("actor").trim(), reason: form.get("reason").trim() };
   if (form.has("override")) body.override = form.getAll("override");
   if (chosen.field) body[chosen.field.name] = chosen.field.read(form.get("field"));
   if (chosen.place) {

@@ -13,7 +13,7 @@
  */
 
 /**
- * Returns the allergens that each dish must avoid. One that no dish names applies to all, as in the API.
+ * Returns `avoid_by_item` for a request that is being written. An allergen that no dish names applies to all, as in the API.
  * @param {string[]} avoid
  * @param {string[][]} named
  */
@@ -23,15 +23,12 @@ export function spreadAllergy(avoid, named) {
 }
 
 /**
- * Returns the allergens that the guest of each item avoids.
+ * Returns the allergens that the guest of each item avoids, as the server has decided.
  * @param {Listed | undefined} order
  */
 export const listAvoided = order =>
-  spreadAllergy(
-    readAvoided(order),
-    (order?.items ?? []).map(
-      (_, n) => order?.item_allergens?.[n]?.avoid_allergens ?? order?.allergy?.avoid_by_item?.[n] ?? [],
-    ),
+  (order?.items ?? []).map(
+    (_, n) => order?.item_allergens?.[n]?.avoid_allergens ?? order?.allergy?.avoid_by_item?.[n] ?? readAvoided(order),
   );
 
 /**

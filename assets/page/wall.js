@@ -1,9 +1,8 @@
 // The wall screen: the live picture, and the orders in letters that can be read from two metres, without buttons. If some do not fit, it shows how many more there are.
 
-import { hasConflict } from "./allergy.js";
+import { mustStay } from "./allergy.js";
 import { h } from "./dom.js";
 import { isLate, isLost, needsHands } from "./headline.js";
-import { findHoldingQuestion } from "./shift/questions.js";
 import { listSteps } from "./shift/rescue.js";
 import { hideGuest, toPizzaTicket, toTicket } from "./shift/ticket-data.js";
 import { findOrderOfPizza, left, store } from "./store.js";
@@ -55,8 +54,8 @@ function numbers() {
     all.length ? h("ul.wall-ready", {}, all.slice(0, READY_MAX).map(readyOrder)) : h("p.wall-word.soft", {}, "–"));
 }
 
-const readyOrder = o => h("li", { key: o.id, class: (hasConflict(o) || findHoldingQuestion(o)) && "bad" }, nameBriefly(hideGuest(o)),
-  hasConflict(o) ? h("small", {}, t("allergy.stop")) : findHoldingQuestion(o) && h("small", {}, t("wall.too_old")));
+const readyOrder = o => h("li", { key: o.id, class: (mustStay(o)) && "bad" }, nameBriefly(hideGuest(o)),
+  mustStay(o) && h("small", {}, t(o.doubts[0] === "holding_limit" ? "wall.too_old" : "allergy.stop")));
 
 /** Returns the number of text lines left for open orders. Ready orders with short IDs take half a line each. */
 function lines() {

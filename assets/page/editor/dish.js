@@ -70,6 +70,7 @@ export function drawDish(draft, dish) {
           t("field.holding_ms"),
           timeInput(dish.holding_ms, "min", ms => draft.set(dish, "holding_ms", ms || undefined), {
             name: "holding_ms",
+            placeholder: "120",
           }),
         ),
       ),

@@ -203,7 +203,9 @@ export class Draft {
   /** @param {string} group The group that tries the change first, if any. */
   save = group =>
     this.run(async () => {
-      const body = { revision: this.preview?.revision, menu: this.preview?.menu, group: group || undefined };
+      const { revision, menu, precautions } = this.preview ?? {};
+      // The preview has warned of each of these, and the owner has ticked that.
+      const body = { revision, menu, group: group || undefined, remove_precautions: precautions };
       try {
         this.adopt(await this.ask("/v1/menu/document", { method: "PUT", body }));
         Object.assign(this, {

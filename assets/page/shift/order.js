@@ -8,7 +8,6 @@ import {
   changePizza,
   editOrder,
   eraseGuest,
-  handOut,
   rejectReady,
   remake,
   removeSide,
@@ -26,6 +25,7 @@ import { canUndo, findOrder } from "../store.js";
 import { t, translate } from "../text.js";
 import { drawAllergy, drawNotes, drawWishes } from "../ticket.js";
 import { formatTime, nameDestination, nameOrder, tone } from "../words.js";
+import { handOut } from "./hand-out.js";
 
 const dialog = /** @type {HTMLDialogElement} */ (document.getElementById("order"));
 /** An order that no list of the page has is read at this interval. */

@@ -30,10 +30,6 @@ const URGENT = ["allergen_served", "pizza_taken_out"];
 export const isBlocked = order =>
   Boolean(data.incidents?.some(({ kind, order: id }) => BLOCKING.includes(kind) && id === order.id));
 
-/** @param {Order} order */
-export const findHoldingQuestion = order =>
-  data.incidents?.find(({ kind, order: id }) => kind === "holding_limit" && id === order.id);
-
 /**
  * A blocked device may leave pizzas in the oven.
  * @param {IncidentView} incident

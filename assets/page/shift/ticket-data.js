@@ -18,6 +18,12 @@ export const toTicket = order => ({
 });
 
 /**
+ * Returns the ticket beside which a person reads a guest's note. The note may name any allergen, so all unknown ones appear.
+ * @param {Order} order
+ */
+export const toReadingTicket = order => ({ ...toTicket(order), dishes: listItems(order).map(toDish) });
+
+/**
  * Returns the ticket for the grid. It lists the dishes' allergens only once an order with an allergy is ready. "Ask staff" always appears.
  * @param {Order} order
  */

@@ -4,9 +4,9 @@
 /** @import { Ticket } from "../ticket.js" */
 
 import { may } from "../access.js";
-import { handOut, rejectReady, undoHandOut } from "../actions.js";
+import { rejectReady, undoHandOut } from "../actions.js";
 import { drawAddendumButton } from "../allergy-actions.js";
-import { hasConflict } from "../allergy.js";
+import { mustStay } from "../allergy.js";
 import { data, readClock } from "../data.js";
 import { h } from "../dom.js";
 import { isStopped } from "../headline.js";
@@ -17,6 +17,7 @@ import { countLines, drawTicket } from "../ticket.js";
 import { clock, formatTime, nameOrder } from "../words.js";
 import { judgeOpen, judgeReady } from "./age.js";
 import { findOrders } from "./find.js";
+import { handOut } from "./hand-out.js";
 import { describeRemakes, openOrder } from "./order.js";
 import { isBlocked } from "./questions.js";
 import { toGridTicket } from "./ticket-data.js";
@@ -81,7 +82,7 @@ function findWidth(ticket) {
 }
 
 /**
- * A ready ticket has a conflict only while its question is missing. The kitchen then refuses the hand-out, and asks again.
+ * A ready ticket must stay only while its question is missing. The kitchen then refuses the hand-out, and asks again.
  * @param {Order} order
  */
 function drawReadyTicket(order) {
@@ -93,7 +94,7 @@ function drawReadyTicket(order) {
     {
       key: order.id,
       class: findWidth(ticket),
-      "data-tone": hasConflict(order) ? "bad" : "good",
+      "data-tone": mustStay(order) ? "bad" : "good",
       "data-waited": hasWaited,
     },
     h(
@@ -105,7 +106,7 @@ function drawReadyTicket(order) {
       },
       drawFace(ticket, clock(ageMs)),
       order.reference && h("small.reference", {}, order.reference),
-      h("b.foot", {}, t(hasConflict(order) ? "allergy.ask_again" : "todo.hand_out")),
+      h("b.foot", {}, t(mustStay(order) ? "allergy.ask_again" : "todo.hand_out")),
     ),
     h(
       "div.row",
@@ -136,7 +137,7 @@ function drawOpenTicket(order) {
   ].filter(Boolean);
   return h(
     "article.ticket.order",
-    { key: order.id, class: findWidth(ticket), "data-tone": hasConflict(order) ? "bad" : tone },
+    { key: order.id, class: findWidth(ticket), "data-tone": mustStay(order) ? "bad" : tone },
     h(
       "button.face",
       { "aria-haspopup": "dialog", onclick: () => openOrder(order) },

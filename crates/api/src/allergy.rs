@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use brigade_types::Item;
+use brigade_types::allergens::vocabulary::is_whole_allergen;
 use brigade_types::allergens::{Allergy, Conflict};
 use brigade_types::dish::Allergens;
 
@@ -27,7 +28,7 @@ pub struct AllergyView {
     /// For each item, the allergens that its guest avoids. Omitted if every item avoids all.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub avoid_by_item: Vec<Vec<String>>,
-    /// The guest's words about an allergy that are not understood. The order can't be handed out until a person has read them.
+    /// The guest's words that may be about an allergy. The order can't be handed out until a person has read them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unread: Vec<String>,
     /// Conflicts that were found after the hand-out.
@@ -84,7 +85,7 @@ impl AllergyView {
 /// Checks the fields of a request that are about an allergy. `items` is None if the request has none.
 pub fn check_fields(
     items: Option<&[Item]>,
-    avoid_by_item: &[Allergens],
+    avoid_by_item: &[Avoided],
     accepted_conflicts: &BTreeSet<Conflict>,
     staff_note: Option<&str>,
 ) -> Result<(), String> {
@@ -106,24 +107,74 @@ pub fn check_fields(
     }
 }
 
-/// Like `Allergy::parse_name`, but also knows the words of the added languages.
+/// Like `Allergy::parse_name`, but also knows the words of the added languages. A word for several allergens means all of them.
 pub fn parse_allergen(name: &str) -> Result<Allergens, String> {
-    Allergy::parse_name(name).or_else(|why| crate::languages::find_allergen(name).map_or(Err(why), Allergy::parse_name))
+    let added = crate::languages::find_allergens(name).into_iter().filter_map(|tag| tag.parse().ok());
+    match (Allergy::parse_name(name), Allergens::from_iter(added)) {
+        (Err(why), added) if added.is_empty() => Err(why),
+        (known, added) => Ok(&known.unwrap_or_default() | &added),
+    }
 }
 
-/// Reads the field `avoid_allergens` of a request.
-pub fn read_avoided<'de, D: Deserializer<'de>>(input: D) -> Result<Allergens, D::Error> {
-    parse_allergens(Vec::deserialize(input)?)
+/// The allergens that a request names. In JSON, this is a list of names.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "Vec<String>", into = "Vec<String>")]
+pub struct Avoided {
+    pub allergens: Allergens,
+    /// The names that are wider or narrower than an allergen of the law, such as "pine nuts". A dish that is free of the allergen may
+    /// still have that food, so a person must read them.
+    pub words: BTreeSet<String>,
 }
 
-/// Reads the field `avoid_by_item` of a request.
-pub fn read_avoided_by_item<'de, D: Deserializer<'de>>(input: D) -> Result<Vec<Allergens>, D::Error> {
-    Vec::<Vec<String>>::deserialize(input)?.into_iter().map(parse_allergens).collect()
+impl Avoided {
+    pub fn is_empty(&self) -> bool {
+        self.allergens.is_empty()
+    }
+
+    /// Returns the allergy of a guest who avoids `self` in every dish, and `by_item` in the single ones.
+    pub fn to_allergy(&self, items: &[Item], by_item: &[Self]) -> Allergy {
+        let mut allergy = Allergy::default();
+        allergy.restate(&self.allergens, items, &Self::list_allergens(by_item));
+        allergy.unread = self.list_words(by_item);
+        allergy
+    }
+
+    pub fn list_allergens(by_item: &[Self]) -> Vec<Allergens> {
+        by_item.iter().map(|own| own.allergens.clone()).collect()
+    }
+
+    pub fn list_words(&self, by_item: &[Self]) -> BTreeSet<String> {
+        by_item.iter().chain([self]).flat_map(|own| &own.words).cloned().collect()
+    }
 }
 
-fn parse_allergens<E: serde::de::Error>(names: Vec<String>) -> Result<Allergens, E> {
-    let parsed: Result<Vec<_>, _> = names.iter().map(|name| parse_allergen(name)).collect();
-    Ok(parsed.map_err(E::custom)?.into_iter().flatten().collect())
+impl From<Allergens> for Avoided {
+    fn from(allergens: Allergens) -> Self {
+        Self { allergens, words: BTreeSet::new() }
+    }
+}
+
+impl TryFrom<Vec<String>> for Avoided {
+    type Error = String;
+
+    fn try_from(names: Vec<String>) -> Result<Self, String> {
+        let mut avoided = Self::default();
+        for name in names {
+            let allergens = parse_allergen(&name)?;
+            let is_translation = allergens.len() == 1 && Allergy::parse_name(&name).is_err();
+            if !is_whole_allergen(&name) && !is_translation {
+                avoided.words.insert(name.trim().to_lowercase());
+            }
+            avoided.allergens.extend(allergens);
+        }
+        Ok(avoided)
+    }
+}
+
+impl From<Avoided> for Vec<String> {
+    fn from(Avoided { allergens, words }: Avoided) -> Self {
+        allergens.iter().map(ToString::to_string).chain(words).collect()
+    }
 }
 
 /// The schema of an entry in `avoid_allergens`.

@@ -2,7 +2,7 @@
 //!
 //! They belong to the whole process, because the readers of requests and menus need their words for allergens.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, LazyLock, PoisonError, RwLock};
 
 use brigade_types::allergens::vocabulary::ALLERGENS;
@@ -30,8 +30,8 @@ static ADDED: LazyLock<RwLock<Arc<Added>>> = LazyLock::new(|| {
 #[derive(Clone, Debug, Default)]
 struct Added {
     texts: BTreeMap<String, Texts>,
-    /// The tag for each word, in lower case.
-    allergens: BTreeMap<String, &'static str>,
+    /// The tags for each word, in lower case.
+    allergens: BTreeMap<String, BTreeSet<&'static str>>,
 }
 
 impl Added {
@@ -44,7 +44,9 @@ impl Added {
             let name = texts.get(&format!("allergen.{tag}")).map(String::as_str);
             let others = texts.get(&format!("{WORDS}{tag}")).into_iter().flat_map(|words| words.split(','));
             let words = name.into_iter().chain(others).map(|word| word.trim().to_lowercase());
-            self.allergens.extend(words.filter(|word| !word.is_empty()).map(|word| (word, tag)));
+            for word in words.filter(|word| !word.is_empty()) {
+                self.allergens.entry(word).or_default().insert(tag);
+            }
         }
         self.texts.entry(code.to_owned()).or_default().extend(texts);
     }
@@ -125,9 +127,9 @@ pub fn export_added() -> String {
     serde_json::json!(Added::get().texts).to_string()
 }
 
-/// Returns the tag of the allergen that an added language means by this word.
-pub fn find_allergen(word: &str) -> Option<&'static str> {
-    Added::get().allergens.get(&word.trim().to_lowercase()).copied()
+/// Returns the tags of all allergens that the added languages mean by this word.
+pub fn find_allergens(word: &str) -> BTreeSet<&'static str> {
+    Added::get().allergens.get(&word.trim().to_lowercase()).cloned().unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -148,6 +150,13 @@ mod tests {
     }
 
     #[test]
+    fn word_for_two_allergens_means_both() {
+        let json = r#"{ "allergen_words.crustaceans": "zeevruchten", "allergen_words.molluscs": "zeevruchten" }"#;
+        LanguageFile::parse("nl", json).unwrap().install();
+        assert_eq!(find_allergens("Zeevruchten"), ["crustaceans", "molluscs"].into());
+    }
+
+    #[test]
     fn text_that_would_lose_its_allergens_stays_english() {
         let json = r#"{ "label.allergy": "UCZULENIE", "label.note": "Uwaga: {note}", "allergen_words.milk": "mleko, nabiał" }"#;
         let file = LanguageFile::parse("pl", json).unwrap();
@@ -156,6 +165,9 @@ mod tests {
         let say =
             |key| Message::new(key).with("names", "a").with("note", "b").say_in(&Translation::find("pl").unwrap());
         assert_eq!([say("label.allergy"), say("label.note")], ["ALLERGY: a", "Uwaga: b"]);
-        assert_eq!(["Nabiał", "glutine", "noix"].map(find_allergen), [Some("milk"), Some("gluten"), None]);
+        assert_eq!(
+            ["Nabiał", "glutine", "noix"].map(find_allergens),
+            [["milk"].into(), ["gluten"].into(), BTreeSet::new()]
+        );
     }
 }

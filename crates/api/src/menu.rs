@@ -59,6 +59,10 @@ pub struct MenuDocumentBody {
     /// Main backend only: the time at which the change starts. Default: now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub start_at: Option<Timestamp>,
+    /// For each dish, the precautions that it may lose, as in the preview's `precautions`. It keeps any other, and staff are asked about
+    /// that. A kitchen asks its staff about every change from the main backend.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub remove_precautions: BTreeMap<String, Vec<String>>,
 }
 
 /// The effect that saving a menu would have.
@@ -80,6 +84,10 @@ pub struct MenuPreview {
     pub changes: Vec<MenuDifference>,
     /// Number of further changes.
     pub more_changes: usize,
+    /// For each dish, the precautions that the change would remove or weaken, such as `allergens/nuts`. Once a person has agreed, send
+    /// them as `remove_precautions`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub precautions: BTreeMap<String, Vec<String>>,
 }
 
 /// One change, with all dishes that it affects.

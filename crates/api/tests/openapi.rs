@@ -162,7 +162,7 @@ fn read_all_samples(content: Content) -> Vec<(Value, Value)> {
 
 /// Removes the fields that the released types lack, because those types can't gain one. Clients use the types in `orders`, or read the JSON.
 fn remove_later_fields(value: Value) -> Value {
-    const LATER: [&str; 15] = [
+    const LATER: [&str; 17] = [
         "allergy",
         "requested_allergens",
         "allergen_details",
@@ -178,6 +178,8 @@ fn remove_later_fields(value: Value) -> Value {
         "destination",
         "table",
         "phone",
+        "doubts",
+        "unread_notes",
     ];
     match value {
         Value::Array(values) => values.into_iter().map(remove_later_fields).collect(),

@@ -3,8 +3,8 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use brigade_api::allergy::{Avoided, parse_allergen};
 use brigade_kitchen::allergens::{AVOIDED_MAX, Conflict, Statement};
-use brigade_kitchen::dish::Allergens;
 
 use super::table::table;
 use super::{raw_items, text, time};
@@ -12,11 +12,11 @@ use super::{raw_items, text, time};
 #[derive(Clone, Debug, Default, clap::Args)]
 pub struct AllergyOptions {
     /// Allergens that the guest avoids, such as nuts,milk.
-    #[arg(long, value_name = "ALLERGENS", value_delimiter = ',', value_parser = brigade_api::allergy::parse_allergen)]
-    avoid: Vec<Allergens>,
+    #[arg(long, value_name = "ALLERGENS", value_delimiter = ',', value_parser = check_allergen)]
+    avoid: Vec<String>,
     /// Allergens that one dish must avoid, or none; repeat for each dish.
     #[arg(long, value_name = "ALLERGENS", value_parser = parse_own_allergens)]
-    avoid_by_item: Vec<Allergens>,
+    avoid_by_item: Vec<Avoided>,
     /// Serve dishes that conflict with the allergy; this is recorded.
     #[arg(long)]
     accept_allergen_conflicts: bool,
@@ -30,7 +30,7 @@ impl AllergyOptions {
     /// Adds only the fields that are set, because earlier releases reject them.
     pub(super) fn add_to(&self, mut body: Value) -> Value {
         if !self.avoid.is_empty() {
-            body["avoid_allergens"] = json!(self.avoid.iter().flatten().collect::<Vec<_>>());
+            body["avoid_allergens"] = json!(self.avoid);
         }
         if !self.avoid_by_item.is_empty() {
             body["avoid_by_item"] = json!(self.avoid_by_item);
@@ -42,10 +42,13 @@ impl AllergyOptions {
     }
 }
 
-fn parse_own_allergens(list: &str) -> Result<Allergens, String> {
-    let named: Result<Vec<_>, _> =
-        list.split(',').filter(|_| list != "none").map(brigade_api::allergy::parse_allergen).collect();
-    Ok(named?.into_iter().flatten().collect())
+/// The server gets the name itself, because a person must read one such as "pine nuts".
+fn check_allergen(name: &str) -> Result<String, String> {
+    parse_allergen(name).map(|_| name.to_owned())
+}
+
+fn parse_own_allergens(list: &str) -> Result<Avoided, String> {
+    Vec::from_iter(list.split(',').filter(|_| list != "none").map(str::to_owned)).try_into()
 }
 
 /// Formats the allergens of an offer, a pizza or an order's line. Details that can't be read are left out, which is the cautious reading.
@@ -67,10 +70,11 @@ pub(super) fn describe_allergens(dish: &Value) -> String {
     }
 }
 
-/// Returns the lines about an order's allergy and its notes by staff.
+/// Returns the lines about an order's doubts, its allergy and its notes by staff.
 pub(super) fn describe_allergy(order: &Value) -> Vec<(&'static str, String)> {
     let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
     let mut lines = Vec::from_iter(list(&order["staff_notes"]).iter().map(|note| ("staff note", text(note))));
+    lines.extend(order.get("doubts").map(|doubts| ("DOUBTS", text(doubts))));
     let Some(allergy) = order.get("allergy") else { return lines };
     let name =
         |conflict: &Value| Conflict::deserialize(conflict).map_or_else(|_| text(conflict), |read| read.to_string());

@@ -8,18 +8,20 @@ use super::Failure;
 
 #[derive(Clone, Debug, clap::Args)]
 pub struct Confirm {
-    /// Do not ask for confirmation on a terminal.
+    /// Do not ask for confirmation; required without a terminal.
     #[arg(long, short, display_order = 90)]
     yes: bool,
 }
 
 impl Confirm {
-    /// Returns an error if the user declines. `effect` completes the sentence "This will …". A script has no terminal, and is not asked.
+    /// Returns an error unless the user agrees, or has given `--yes`. `effect` completes the sentence "This will …".
     pub fn ask(&self, effect: &str) -> Result<(), Failure> {
-        if !self.would_ask() {
-            return Ok(());
+        let effect = escape_controls(effect);
+        match self.would_ask() {
+            true => prompt(&effect, io::stdin().lock(), io::stderr()),
+            false if self.yes => Ok(()),
+            false => Err(Failure::Unconfirmed { effect: effect.to_string() }),
         }
-        prompt(&escape_controls(effect), io::stdin().lock(), io::stderr())
     }
 
     pub(super) fn would_ask(&self) -> bool {

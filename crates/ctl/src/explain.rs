@@ -90,7 +90,20 @@ async fn explain_any(session: &Session, id: &str) -> Result<Vec<Value>, Failure>
         return Ok(rows);
     }
     let order = unless_unknown(session.client.get_as(&orders::path(&resolve_order(session, id).await?)).await)?;
-    explain_order(session, &order.ok_or_else(|| Failure::UnknownId { id: id.to_owned() })?).await
+    let DoubtedOrder { order, doubts } = order.ok_or_else(|| Failure::UnknownId { id: id.to_owned() })?;
+    let mut rows = explain_order(session, &order).await?;
+    let explain =
+        |doubt| json!({ "id": order.id, "reason": "doubt", "text": format!("the order may not leave: {doubt}") });
+    rows.extend(doubts.iter().map(explain));
+    Ok(rows)
+}
+
+#[derive(Deserialize)]
+struct DoubtedOrder {
+    #[serde(flatten)]
+    order: OrderView,
+    #[serde(default)]
+    doubts: Vec<String>,
 }
 
 /// Returns a row for the order. If the order is still open, also returns a row for each of its pizzas.

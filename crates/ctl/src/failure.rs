@@ -26,12 +26,12 @@ pub enum Failure {
     /// The command needs a reason for the audit log.
     #[error("this command requires a reason for the audit log: add --reason TEXT")]
     NoReason,
-    /// Never returned: a command without a terminal needs no confirmation. Kept for programs that match on this variant.
-    #[error("this command will {effect}. To confirm, add --yes")]
-    Unconfirmed { effect: String },
     /// The user did not confirm the command.
     #[error("nothing was changed. To confirm, answer y or add --yes")]
     Declined,
+    /// The command needs a confirmation, and has no terminal on which to ask.
+    #[error("nothing was changed. This would {effect}: add --yes to confirm that")]
+    Unconfirmed { effect: String },
     /// `explain` found nothing with this ID.
     #[error("no order, pizza or device has the ID {id:?}\nHint: brigade ctl orders, or brigade ctl devices")]
     UnknownId { id: String },
@@ -126,7 +126,7 @@ impl Failure {
         matches!(self, Self::Refused(refused) if matches!(refused.word.as_str(), "no-quorum" | "no-leader"))
     }
 
-    /// Returns the exit code: 2 if a required reason is missing (as for other usage errors), 3 if no replica could be reached, and
+    /// Returns the exit code: 2 if a required reason or `--yes` is missing (as for other usage errors), 3 if no replica could be reached, and
     /// 1 otherwise.
     pub fn exit_code(&self) -> u8 {
         match self {

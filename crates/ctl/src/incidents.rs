@@ -29,7 +29,7 @@ pub enum Incidents {
         id: u64,
         /// Decision: pizza-gone, on-device, lane-clear, good, bad, retry, give-up, take-over or resolved.
         ///
-        /// For a holding limit or an allergy: hand-out, remake or write-off. For a cleaning: cleaned.
+        /// For a holding limit or an allergy: hand-out, remake or write-off. For a cleaning: cleaned. For a precaution: keep or remove.
         decision: String,
         /// Location of the pizza, such as robot1/0. Use with `on-device`.
         #[arg(long, value_parser = place, value_name = "DEVICE/LANE")]

@@ -18,6 +18,7 @@ pub mod backend;
 pub mod certs;
 mod client;
 pub mod cluster;
+mod collection;
 mod confirm;
 pub mod devices;
 pub mod drain;

@@ -97,6 +97,8 @@ pub enum Orders {
     Collect {
         /// Order ID or number, such as 22 or 22@yesterday.
         id: String,
+        #[command(flatten)]
+        confirm: Confirm,
     },
     /// Discard a bad pizza and remake it.
     Remake {
@@ -218,9 +220,9 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
             let order = session.client.send(Method::POST, &path, json!({})).await?;
             print_order(session, out, &order)
         }
-        Orders::Collect { id } => {
-            let path = format!("{}/collection", path(&resolve_order(session, &id).await?));
-            let order = session.client.send(Method::POST, &path, json!({})).await?;
+        Orders::Collect { id, confirm } => {
+            let order =
+                super::collection::collect(session, &path(&resolve_order(session, &id).await?), &confirm).await?;
             print_order(session, out, &order)
         }
         Orders::Remake { pizza, confirm } => {

@@ -78,7 +78,7 @@ pub async fn run(session: &Session, recipes: Recipes, out: Out<'_>) -> Result<()
             // kitchen assigns the version.
             recipe.body.as_object_mut().map(|members| (members.remove("id"), members.remove("version")));
             if confirm.would_ask() {
-                confirm_removals(session, &id, &recipe.body, &confirm).await?;
+                confirm_removals(session, &id, &mut recipe.body, &confirm).await?;
             }
             let answer = recipe.put(session, &path(&id)).await?;
             if answer["version"] == 1 {
@@ -107,8 +107,9 @@ fn path(id: &str) -> String {
     format!("/v1/recipes/{}", escape(id))
 }
 
-/// Asks before a recipe loses an allergen. An invalid recipe is left to the kitchen, which names its error.
-async fn confirm_removals(session: &Session, id: &str, body: &Value, confirm: &Confirm) -> Result<(), Failure> {
+/// Asks before a recipe loses a precaution, and then names it in the request. An invalid recipe is left to the kitchen, which names its
+/// error.
+async fn confirm_removals(session: &Session, id: &str, body: &mut Value, confirm: &Confirm) -> Result<(), Failure> {
     let recipes = session.client.get("/v1/recipes").await?;
     let read = |body: &Value| {
         let mut body = body.clone();
@@ -117,13 +118,14 @@ async fn confirm_removals(session: &Session, id: &str, body: &Value, confirm: &C
         read_recipe(id, &body).ok()
     };
     let old = super::raw_items(&recipes).iter().find(|recipe| recipe["id"] == id).and_then(read);
-    let mut warnings = read(body).map(|new| brigade_menu::list_warnings(old.as_ref(), &new)).unwrap_or_default();
-    warnings.retain(super::spreadsheet::removes_allergen);
-    if warnings.is_empty() {
+    let loosened = old.zip(read(body)).map(|(old, new)| old.list_loosened(&new)).unwrap_or_default();
+    if loosened.is_empty() {
         return Ok(());
     }
-    eprint!("{}", super::spreadsheet::list_warnings(&warnings));
-    confirm.ask("remove these allergens")
+    let names = Vec::from_iter(loosened.iter().map(ToString::to_string));
+    confirm.ask(&format!("remove or weaken {}", names.join(", ")))?;
+    body["remove_precautions"] = names.into();
+    Ok(())
 }
 
 /// Warns if another recipe's ID differs only in its capitals, because the user has probably meant that one.

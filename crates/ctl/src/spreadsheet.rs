@@ -56,16 +56,21 @@ pub async fn import(session: &Session, mut import: Import, out: Out<'_>) -> Resu
         return Ok(());
     }
     out.flush()?;
-    let removes = preview.warnings.iter().any(removes_allergen);
-    import.confirm.ask(if removes {
-        "REMOVE ALLERGENS, and change the menu as shown"
-    } else {
-        "change the menu as shown"
+    // `--yes` is given before the preview is seen, so it names no precaution.
+    let removed = Some(&preview.precautions).filter(|named| !named.is_empty() && import.confirm.would_ask());
+    let named = removed.into_iter().flatten().map(|(dish, names)| format!("{} from {dish}", names.join(", ")));
+    import.confirm.ask(&match removed {
+        Some(_) => format!("REMOVE {}, and change the menu as shown", Vec::from_iter(named).join("; ")),
+        None => "change the menu as shown".to_owned(),
     })?;
-    let body = json!({ "revision": preview.revision, "menu": preview.menu });
-    session.client.send(Method::PUT, "/v1/menu/document", body).await?;
+    let mut body = json!({ "revision": preview.revision, "menu": preview.menu });
+    removed.into_iter().for_each(|named| body["remove_precautions"] = json!(named));
+    let saved = session.client.send(Method::PUT, "/v1/menu/document", body).await?;
     if !session.json {
         writeln!(out, "The menu is saved.")?;
+        let mut warnings: Vec<MenuFinding> = serde_json::from_value(saved["warnings"].clone()).unwrap_or_default();
+        warnings.retain(|warning| warning.message.key == "warning.precaution_kept");
+        write!(out, "{}", list_warnings(&warnings))?;
         if has_unconfirmed(&reading) {
             writeln!(out, "Some dishes say \"allergens: ask staff\". Check them with: brigade ctl menu confirm")?;
         }
@@ -105,10 +110,6 @@ async fn read_preview(session: &Session, import: &mut Import, out: Out<'_>) -> R
             return Ok(whole);
         }
     }
-}
-
-pub(super) fn removes_allergen(warning: &MenuFinding) -> bool {
-    warning.message.key.starts_with("warning.allergen_removed")
 }
 
 /// Reads at most one byte more than the limit, so that a huge file is refused at once.

@@ -228,6 +228,8 @@ pub enum Command {
     ChangeGuests(crate::orders::guests::GuestChange),
     /// Tenure: records a step in printing the labels. Since rules version 11.
     RecordPrinting(crate::orders::printing::PrintStep),
+    /// Applies what the backend has changed in a recipe. Since rules version 12.
+    FollowRecipe(crate::backend::following::SentRecipe),
 }
 
 /// A local order, as sent by the client.

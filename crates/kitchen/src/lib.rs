@@ -114,6 +114,8 @@ struct Scratch {
     instructions: u32,
     /// None unless the entry has replaced a recipe.
     removed_allergens: Option<menu::Removals>,
+    /// None unless the entry has replaced a recipe, or has settled a wish.
+    wishes: Option<menu::NewWishes>,
     corrections: menu::Corrections,
     allergies: orders::allergies::Pending,
     journal: journal::Draft,
@@ -171,6 +173,11 @@ pub struct Kitchen {
     index_backlog: orders::status_index::Backlog,
     guests: orders::guests::Guests,
     printing: orders::printing::Printing,
+    waiting_orders: orders::doubts::WaitingOrders,
+    last_restore: orders::doubts::LastRestore,
+    wishes: menu::Wishes,
+    dropped_toppings: menu::DroppedToppings,
+    followed: backend::following::FollowedRecipes,
     scratch: Scratch,
 }
 
@@ -212,6 +219,7 @@ impl Kitchen {
             Command::PutHours { hours } => orders::put_hours(self, hours.as_ref()),
             Command::LocalizeHours { zone } => orders::localize_hours(self, zone),
             Command::ChangeOriginals(change) => backend::change_originals(self, change),
+            Command::FollowRecipe(sent) => backend::follow_recipe(self, sent),
             Command::Drain { draining } => orders::drain(self, *draining),
             Command::HoldZone { zone, held, actor } => people::hold_zone(self, zone, *held, &entry.caller_or(actor)),
             Command::DirectDevice { device, directive, actor } => {

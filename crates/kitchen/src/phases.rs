@@ -57,6 +57,7 @@ fn execute_command(kitchen: &mut Kitchen, entry: &Entry, archive: &dyn Archive) 
 /// Carries a change of the menu or the settings over to the orders and their labels.
 fn follow_changes(kitchen: &mut Kitchen, entry: &Entry, archive: &dyn Archive) {
     menu::correct_removed_dishes(kitchen);
+    menu::ask_about_precautions(kitchen, entry);
     menu::report_removed_allergens(kitchen, entry, archive);
     orders::allergies::spread_added_allergens(kitchen, archive);
     kitchen.printing.connect(!kitchen.settings().label_printer.is_empty());
@@ -70,6 +71,7 @@ fn tidy_archive(kitchen: &mut Kitchen, archive: &dyn Archive) {
 /// Draws the conclusions from the time that has passed, and from the devices' latest reports.
 fn review_conditions(kitchen: &mut Kitchen) {
     devices::review_temperatures(kitchen);
+    devices::review_thermometers(kitchen);
     orders::ask_if_overdue_is_due(kitchen);
     work::time_holds(kitchen);
     devices::repeat_resumes(kitchen);
@@ -132,6 +134,7 @@ fn review_orders(kitchen: &mut Kitchen) {
     // Announce upcoming orders to the backend only after the scheduler has started as many orders as it can.
     backend::announce_starts(kitchen);
     orders::finish_orders_without_pizzas(kitchen);
+    orders::doubts::review_waiting_orders(kitchen);
     orders::ask_about_held_pizzas(kitchen);
 }
 

@@ -1,6 +1,6 @@
 //! Defines recipes, which an operator or the backend can change at run time.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -9,6 +9,7 @@ use super::dish::{Allergens, Amounts, DishKind, FreeParams, Price, RecipeOption,
 use super::ids::{Millis, OptionId, RecipeId};
 use super::is_zero;
 use super::refusal::Refusal;
+use crate::menu::Precaution;
 use crate::message::{Denial, Violation};
 
 pub use super::settings::{
@@ -17,6 +18,9 @@ pub use super::settings::{
 
 /// Upper limit for each duration in a recipe: four hours, in milliseconds.
 pub const SPAN_MS_MAX: Millis = 4 * 3_600_000;
+
+/// The holding limit of a pizza whose recipe states none: two hours.
+pub const HOLDING_MS: Millis = 2 * 3_600_000;
 
 /// Upper limit for `holding_ms`: one day.
 pub const HOLDING_MS_MAX: Millis = 24 * 3_600_000;
@@ -75,7 +79,7 @@ pub struct Recipe {
     /// Heading under which the menu lists the dish.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub category: String,
-    /// Maximum time between packing and hand-out. None if there is no limit.
+    /// Maximum time between packing and hand-out. If None, `HOLDING_MS` applies.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub holding_ms: Option<Millis>,
     /// True if the recipe has been removed from the menu. A removed recipe is still stored, because open orders may need it and its version
@@ -99,6 +103,9 @@ pub struct Recipe {
     /// None until the owner has said. Lists then cover all 14 allergens, as in earlier releases.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub allergen_law: Option<Law>,
+    /// The precautions of the present recipe that this one may lack. It belongs to a request, and is never stored. Since rules version 12.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub remove_precautions: BTreeSet<Precaution>,
 }
 
 /// Camera inspections after each step. The pizza waits for the verdict.
@@ -237,6 +244,7 @@ pub fn built_in_menu() -> Vec<Recipe> {
         free_of: None,
         option_free_of: Default::default(),
         allergen_law: None,
+        remove_precautions: Default::default(),
     };
     vec![
         recipe("margherita", "Margherita", 45, 150, 30),

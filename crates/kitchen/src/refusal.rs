@@ -153,9 +153,9 @@ pub enum Refusal {
     /// Dishes conflict with the guest's allergy. Since rules version 10.
     #[error("the guest has an allergy, but {}. {}", crate::allergens::describe_conflicts(.conflicts), advise_on_conflicts(*.is_hand_out))]
     AllergenConflict { conflicts: std::collections::BTreeSet<crate::allergens::Conflict>, is_hand_out: bool },
-    /// The guest's words about an allergy are not understood. Since rules version 11.
+    /// Nobody has read words that may be about an allergy. Since rules version 11.
     #[error(
-        "the guest of order {order} has written about an allergy. Read their words, and decide the order's allergy_unread incident"
+        "the guest of order {order} has written something that may be about an allergy. Read their words, and decide the order's allergy_unread incident"
     )]
     AllergyUnread { order: OrderId },
 }

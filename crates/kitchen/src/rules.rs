@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use super::access::Role;
 use super::command::{Command, Directive};
 use super::item::is_plain_order;
+use super::orders::printing::{PrintStep, PrinterFault};
 use super::webhooks::WebhookChange;
 use super::{Decision, OrderChange};
 
@@ -163,8 +164,14 @@ impl Rules {
     pub const PRINTED_LABELS: Self = Self(11);
     /// A closed order's guest can be erased (`orders::guests`).
     pub const ERASED_GUESTS: Self = Self(11);
+    /// An order leaves only once it has no doubt (`orders::doubts`).
+    pub const DOUBTS: Self = Self(12);
+    /// A precaution leaves a dish only by a request that names it (`menu::keeping`).
+    pub const KEPT_PRECAUTIONS: Self = Self(12);
+    /// A kitchen applies only what the backend has changed in a recipe (`backend::following`).
+    pub const FOLLOWED_RECIPES: Self = Self(12);
     /// Newest rules version that this release supports.
-    pub const NEWEST: Self = Self(11);
+    pub const NEWEST: Self = Self(12);
 }
 
 /// Defines one method for each change of behaviour. The method returns true from the given version on.
@@ -428,6 +435,20 @@ predicates! {
     prints_labels: Self::PRINTED_LABELS,
     /// Guests are erased on request, and after the retention.
     erases_guests: Self::ERASED_GUESTS,
+    /// Unconfirmed bakes, unread notes and restores are doubts, and an order with a doubt about its food does not become READY.
+    settles_doubts: Self::DOUBTS,
+    /// A pizza whose recipe states no holding limit has the default one.
+    limits_all_holding: Self::DOUBTS,
+    /// An oven whose thermometer has gone silent gets no pizza.
+    misses_temperatures: Self::DOUBTS,
+    /// A recipe keeps each precaution whose removal its request does not name.
+    keeps_precautions: Self::KEPT_PRECAUTIONS,
+    /// The kitchen remembers the backend's recipes, and applies their changes.
+    follows_recipes: Self::FOLLOWED_RECIPES,
+    /// The retention spares an order that has been assigned again, or opened again.
+    spares_repeated_orders: Self(12),
+    /// A printer's fault can be a label that waits to be taken, or one that is too short.
+    knows_label_faults: Self(12),
 }
 
 impl Rules {
@@ -458,6 +479,13 @@ impl Command {
     /// command must not enter the log.
     pub fn since(&self) -> Rules {
         match self {
+            Self::ChangeOrder { change: OrderChange::Confirm(_), .. } => Rules::DOUBTS,
+            Self::TakeAssignment(assigned) if assigned.is_restored => Rules::DOUBTS,
+            Self::DecideIncident { decision: Decision::Keep | Decision::Remove, .. } => Rules::KEPT_PRECAUTIONS,
+            Self::FollowRecipe(_) => Rules::FOLLOWED_RECIPES,
+            Self::RecordPrinting(PrintStep::Judge(Some(PrinterFault::LabelWaits | PrinterFault::ShortLabel))) => {
+                Rules(12)
+            }
             Self::RecordFacts { facts, .. } if facts.home.is_some() || facts.aborts_transfers => Rules::STOPPED_ROBOTS,
             Self::PlaceOrder(crate::NewOrder { handover, .. })
             | Self::TakeAssignment(crate::AssignedOrder { handover, .. })

@@ -28,8 +28,8 @@ pub use review::Review;
 pub use schemas::describe_entries;
 pub use settings::{AllSettings, SettingsBody};
 pub use sheet::{export_menu, find_entry, import_menu, import_sheet, is_workbook, read_spreadsheet};
-pub use values::{format_allergens, read_allergens, read_price};
-pub use warnings::list_warnings;
+pub use values::{Ambiguity, Names, format_allergens, read_allergens, read_price};
+pub use warnings::{list_warnings, warn_of_kept};
 
 /// Maximum size of a spreadsheet or a menu document, in bytes.
 pub const FILE_BYTES_MAX: usize = 8 << 20;

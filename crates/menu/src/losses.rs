@@ -37,8 +37,17 @@ type Key = ((bool, bool), String, BTreeMap<String, String>);
 pub struct Losses(BTreeMap<Key, BTreeMap<String, BTreeSet<Id>>>);
 
 impl Losses {
-    /// Adds the allergens, sizes and toppings of a kitchen's offer that `new` lacks.
-    pub fn compare_offer(&mut self, kitchen: &Id, offer: &Offer, new: &Recipe) {
+    /// Adds the allergens, sizes and toppings of a kitchen's offer that `new` lacks. If the kitchen applies only the changes since `base`,
+    /// it keeps whatever that lacks too.
+    pub fn compare_offer(&mut self, kitchen: &Id, offer: &Offer, base: Option<&Recipe>, new: &Recipe) {
+        let mut offer = offer.clone();
+        if let Some(base) = base {
+            offer.allergens.retain(|tag| base.allergens.contains(tag));
+            offer.sizes.retain(|id, _| base.sizes.contains_key(id));
+            offer.options.retain(|id, own| {
+                base.options.get(id).inspect(|sent| own.allergens.retain(|tag| sent.allergens.contains(tag))).is_some()
+            });
+        }
         let of_options = offer.options.iter().map(|(id, option)| (id, &option.allergens));
         let sizes = offer
             .sizes

@@ -80,6 +80,15 @@ impl Review {
         self.changed.retain(|recipe| present.get(&recipe.id) != Some(recipe));
     }
 
+    /// Lets each dish lose the precautions that a request names.
+    pub fn remove_precautions(&mut self, named: &BTreeMap<String, Vec<String>>) -> Result<(), String> {
+        for recipe in &mut self.changed {
+            let own = named.get(recipe.id.as_str()).into_iter().flatten();
+            recipe.remove_precautions = own.map(|name| name.parse()).collect::<Result<_, _>>()?;
+        }
+        Ok(())
+    }
+
     /// Adds an error for each changed recipe that `check` refuses.
     pub fn check_each(&mut self, check: impl Fn(&Recipe) -> Result<(), String>) {
         let refuse = |recipe: &Recipe| {
@@ -135,6 +144,11 @@ impl Review {
             preview.added = added.map(|recipe| recipe.id.to_string()).collect();
             preview.removed = self.removed.iter().map(|id| name_recipe(&present[id]).to_owned()).collect();
             (preview.changes, preview.more_changes) = changes::list_differences(present, &self.changed);
+            let list_loosened = |new: &Recipe| {
+                let loosened = Vec::from_iter(present.get(&new.id)?.list_loosened(new).iter().map(ToString::to_string));
+                (!loosened.is_empty()).then(|| (new.id.to_string(), loosened))
+            };
+            preview.precautions = self.changed.iter().filter_map(list_loosened).collect();
             preview.menu = self.document;
         }
         preview

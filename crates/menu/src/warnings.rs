@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use brigade_api::Message;
 use brigade_api::menu::MenuFinding;
+use brigade_kitchen::menu::Precaution;
 use brigade_kitchen::{Gate, Millis, Recipe, RecipeId};
 use brigade_types::allergens::ASK_STAFF;
 use brigade_types::dish::{Allergens, Times};
@@ -125,8 +126,30 @@ fn check_time(field: &str, ms: Millis, (min, max): (Millis, Millis)) -> Option<M
 fn list_losses(old: &Recipe, new: &Recipe) -> Vec<Message> {
     let of_options = old.options.iter().map(|(id, option)| (id, &option.allergens));
     let mut messages = [list_lost_allergens(&old.allergens, of_options, new), list_lost_limits(old, new)].concat();
+    messages.extend(list_weakened_allergens(old, new));
     messages.extend(check_price(old, new));
     messages
+}
+
+/// Warns of the allergens that stay listed, but become traces or lose a kind.
+fn list_weakened_allergens(old: &Recipe, new: &Recipe) -> Vec<Message> {
+    let warn = |precaution| {
+        let Precaution::Allergen { option, allergen } = precaution else { return None };
+        let listed = option.and_then(|id| new.options.get(&id)).map_or(&new.allergens, |option| &option.allergens);
+        listed.contains(&allergen).then(|| Message::new("warning.allergen_removed_in_part").with("allergen", allergen))
+    };
+    old.list_loosened(new).into_iter().filter_map(warn).collect()
+}
+
+/// Returns the warning that dishes have kept precautions, or None if none has. Each pair has a stored recipe, and the one that was sent.
+pub fn warn_of_kept<'a>(saved: impl Iterator<Item = (&'a Recipe, &'a Recipe)>) -> Option<MenuFinding> {
+    let name = |(stored, sent): (&Recipe, &Recipe)| {
+        let kept = Vec::from_iter(stored.list_loosened(sent).iter().map(Precaution::to_string));
+        (!kept.is_empty()).then(|| format!("{} ({})", name_recipe(stored), kept.join(", ")))
+    };
+    let dishes: Vec<String> = saved.filter_map(name).collect();
+    (!dishes.is_empty())
+        .then(|| Message::new("warning.precaution_kept").with("dishes", crate::list_briefly(&dishes)).into())
 }
 
 /// Compares the allergens that a dish and its toppings had with those of `new`.
@@ -155,12 +178,13 @@ pub(crate) fn list_lost_limits(old: &Recipe, new: &Recipe) -> Vec<Message> {
     let is_weaker =
         |pair: (Gate, Gate)| matches!(pair, (Gate::Required, Gate::Wanted | Gate::None) | (Gate::Wanted, Gate::None));
     let [prep, bake, finish] = [0, 1, 2].map(|step| is_weaker((list_gates(old)[step], list_gates(new)[step])));
+    let loosened = old.list_loosened(new);
     let losses = [
         ("warning.camera_prep", prep),
         ("warning.camera_bake", bake),
         ("warning.camera_finish", finish),
-        ("warning.holding_removed", old.holding_ms.is_some() && new.holding_ms.is_none()),
-        ("warning.temperature_removed", old.bake_temp_c.is_some() && new.bake_temp_c.is_none()),
+        ("warning.holding_removed", loosened.contains(&Precaution::HoldingLimit)),
+        ("warning.temperature_removed", loosened.contains(&Precaution::Temperature)),
     ];
     messages.extend(
         losses.into_iter().filter(|(_, is_lost)| *is_lost && new.kind.is_pizza()).map(|(key, _)| Message::new(key)),

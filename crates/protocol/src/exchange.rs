@@ -398,6 +398,9 @@ pub struct Assignment {
     /// Opaque text of at most 1,024 bytes. The kitchen stores it with the order, and returns it after a `recall`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub receipt: String,
+    /// True if the order is older than a restore of the backend's database, so that it may lack an allergy. The kitchen has its guest asked.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_restored: bool,
 }
 
 /// A client's request to replace the items of an order.
@@ -464,6 +467,9 @@ pub struct Configuration {
     /// Like `restore_recipes`, but for settings.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub restore_settings: Vec<String>,
+    /// The recipes that differ from the kitchen's last version because of a rollback. The kitchen gets back the values that it had before.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub rolled_back_recipes: Vec<Id>,
 }
 
 impl Report {

@@ -9,7 +9,7 @@ use brigade_kitchen::hours::{Hours, Period as Opening};
 use brigade_kitchen::orders::status_index::status_key;
 use brigade_kitchen::recipe::built_in_menu;
 use brigade_kitchen::rows::InMemory;
-use brigade_kitchen::{Command, DeviceKind, Kitchen, OrderStatus, PizzaState, Recipe, Rules};
+use brigade_kitchen::{Command, Decision, DeviceKind, Kitchen, OrderStatus, PizzaState, Recipe, Rules};
 use brigade_report::{Period, Replay, Source, build_report, build_timeline, find_by_number, write_csv};
 use brigade_simulate::arrivals::{Rate, at_rate};
 use brigade_simulate::plan::Arrival;
@@ -70,6 +70,14 @@ impl<'a> Run<'a> {
 
     fn report(&self, day: &str) -> KitchenReport {
         build_report(&self.source(), &self.period(day)).unwrap()
+    }
+
+    /// Hands an order out, although it is past its holding limit.
+    fn hand_out_late(&mut self, id: &str) {
+        self.site.apply(Command::CollectOrder { order: id.parse().unwrap() });
+        let incident = self.site.kitchen().incidents().find(|own| own.answer.is_none()).expect("staff are asked").id;
+        let (actor, reason) = ("ann".to_owned(), "it was kept hot".to_owned());
+        self.site.apply(Command::DecideIncident { incident, decision: Decision::HandOut, actor, reason });
     }
 
     fn cancel(&mut self, id: &str) {
@@ -202,7 +210,7 @@ fn status_index_gains_orders_from_before_upgrade() {
     run.site.apply(Command::RaiseRules { to: Rules::NEWEST });
     assert!(!run.site.kitchen().has_status_index());
     let mut run = run.go_on(5 * DAY);
-    run.site.apply(Command::CollectOrder { order: "order-1".parse().unwrap() });
+    run.hand_out_late("order-1");
     let count = |status| run.site.archive().range(status_key(status, 0)..status_key(status, u64::MAX)).count();
     assert!(run.site.kitchen().has_status_index());
     assert_eq!([OrderStatus::Cancelled, OrderStatus::Collected, OrderStatus::Ready].map(count), [1, 1, 13]);
@@ -278,7 +286,7 @@ fn number_names_another_order_on_each_day() {
     let plan = plan_days(2);
     let mut run = Run::until(&plan, 20 * HOUR);
     for n in 0..3 {
-        run.site.apply(Command::CollectOrder { order: format!("order-{n}").parse().unwrap() });
+        run.hand_out_late(&format!("order-{n}"));
     }
     let run = run.go_on(DAY + 13 * HOUR + MINUTE);
     let find = |day, number| find_by_number(&run.source(), &run.period(day), number).unwrap();

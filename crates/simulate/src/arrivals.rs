@@ -55,6 +55,7 @@ pub fn reference_menu(pizzas: usize, seed: u64) -> Vec<Recipe> {
         free_of: None,
         option_free_of: Default::default(),
         allergen_law: None,
+        remove_precautions: Default::default(),
     };
     (0..pizzas).map(&mut recipe).collect()
 }

@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 /// The names of the fields, at any depth of an order or an incident.
-const FIELDS: [&str; 17] = [
+const FIELDS: [&str; 19] = [
     "guest_name",
     "phone",
     "place",
@@ -18,6 +18,8 @@ const FIELDS: [&str; 17] = [
     "staff_notes",
     "words",
     "unread",
+    "unread_notes",
+    "read_notes",
     "allergy",
     "avoid",
     "avoid_allergens",

@@ -301,7 +301,7 @@ fn times_are_the_kitchens_in_tables_and_utc_in_json() {
 }
 
 #[test]
-fn destructive_commands_without_terminal_need_no_confirmation() {
+fn destructive_commands_without_terminal_need_yes() {
     let commands = [
         "orders cancel a",
         "orders cancel-pizza 1.0.0",
@@ -316,10 +316,12 @@ fn destructive_commands_without_terminal_need_no_confirmation() {
     // Nothing listens on this address, so exit code 3 (unreachable) proves that a command tried to send its request.
     let nobody = free_address();
     for command in commands {
-        let sent = ctl(&nobody, &command.split(' ').collect::<Vec<_>>());
-        assert_eq!(sent.code(), 3, "{command}: {}", sent.stderr);
+        let words = Vec::from_iter(command.split(' '));
+        let refused = ctl(&nobody, &words);
+        assert!(refused.code() == 2 && refused.stderr.contains("add --yes"), "{command}: {}", refused.stderr);
+        assert_eq!(ctl(&nobody, &[&words[..], &["--yes"]].concat()).code(), 3, "{command}");
     }
-    for words in [&["orders", "cancel", "a", "--yes"][..], &["devices", "heat-off", "oven1"], &["hold"]] {
+    for words in [&["devices", "heat-off", "oven1"][..], &["hold"]] {
         assert_eq!(ctl(&nobody, words).code(), 3, "{words:?}");
     }
 }

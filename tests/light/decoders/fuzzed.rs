@@ -65,7 +65,12 @@ fn fuzzed_order_or_import_never_panics() {
     let read = |name: &str| {
         std::fs::read(brigade_testkit::repository().join(format!("tests/golden/imports/{name}.json"))).unwrap()
     };
-    let mappings: std::collections::BTreeMap<_, Mapping> = json::parse(&read("mappings")).unwrap();
+    let mut mappings: std::collections::BTreeMap<_, Mapping> = json::parse(&read("mappings")).unwrap();
+    let choices = r#""sizes": {"large": {"title": "Large"}}, "options": {"olives": {"title": "Olives"}, "onions": {"title": "Onions"}}"#;
+    for dish in built_in_menu() {
+        let offer = serde_json::from_str(&format!(r#"{{"title": "{}", {choices}}}"#, dish.title)).unwrap();
+        mappings.values_mut().for_each(|mapping| mapping.menu.add_offer(dish.id.as_str(), &offer));
+    }
     let order =
         br#"{"items": ["a", {"recipe": "b", "note": null, "options": [{"id": "c", "quantity": 1.5}]}], "priority": 1}"#;
     fuzz(vec![read("deliverect"), read("square"), read("tastyigniter"), order.into()], |bytes| {

@@ -54,6 +54,8 @@ async fn client_that_omits_flag_confirms_nothing() {
 
     cake["allergens_unconfirmed"] = json!(false);
     cake["allergen_details"] = json!({ "contains": { "gluten": ["wheat"] }, "may_contain": { "nuts": [] } });
+    // Wheat is narrower than gluten.
+    cake["remove_precautions"] = json!(["allergens/gluten"]);
     let saved = kitchen.put("/v1/recipes/cake", cake).await.expect(StatusCode::OK);
     assert_eq!(saved["allergens"], json!(["gluten", "nuts"]));
     assert!(ctl(&url, &["menu", "show"]).await.unwrap().contains("gluten (wheat); may contain nuts"));
@@ -108,4 +110,29 @@ async fn family_needs_no_override_and_served_guest_is_warned() {
     );
     let order = kitchen.get("/v1/orders/o1").await.expect(StatusCode::OK);
     assert_eq!(order["allergy"]["received"], json!([{ "recipe": "plain", "allergen": "nuts", "cause": "contains" }]));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn note_and_word_that_differs_from_allergen_wait_for_person() {
+    let kitchen = Kitchen::without_menu(1).await;
+    kitchen.members[&kitchen.leader().await].node.take_charge(1).await.unwrap();
+    kitchen.put("/v1/recipes/cake", describe_cake(&["milk"])).await.expect(StatusCode::CREATED);
+    for (id, word, doubts) in [
+        ("a", "nuts", json!(null)),
+        ("b", "pine nuts", json!(["allergy_unread"])),
+        ("c", "Wheat", json!(["allergy_unread"])),
+    ] {
+        let order =
+            kitchen.put(&format!("/v1/orders/{id}"), json!({ "items": ["cake"], "avoid_allergens": [word] })).await;
+        assert_eq!(order.expect(StatusCode::CREATED)["doubts"], doubts, "{word}");
+    }
+
+    kitchen.put("/v1/orders/d", json!({ "items": ["cake"], "note": "senza latte" })).await.expect(StatusCode::CREATED);
+    kitchen.post("/v1/orders/d/collection", json!({})).await.problem(409, "order-state");
+    kitchen
+        .post("/v1/orders/d/collection", json!({ "read_notes": ["an older note"] }))
+        .await
+        .problem(409, "order-state");
+    assert!(ctl(&kitchen.url(1, ""), &["orders", "collect", "d", "--yes"]).await.unwrap().contains("COLLECTED"));
+    assert!(kitchen.get("/v1/audit").await.text.contains("confirm_notes"));
 }

@@ -74,10 +74,16 @@ async fn dangerous_recipe_is_saved_with_warnings() {
     recipe["allergens"] = json!(["gluten", "milk"]);
     kitchen.put("/v1/recipes/margherita", recipe.clone()).await.expect(StatusCode::OK);
     (recipe["bake_ms"], recipe["allergens"]) = (json!(180), json!(["glutten", "milk"]));
-    let saved = kitchen.put("/v1/recipes/margherita", recipe).await.expect(StatusCode::OK);
-    let keys: Vec<_> = saved["warnings"].as_array().unwrap().iter().map(|warning| &warning["message"]["key"]).collect();
-    assert_eq!(keys, ["warning.allergen_removed", "warning.allergen_misspelt", "warning.bake_short"]);
-    assert_eq!(kitchen.get("/v1/recipes/margherita").await.expect(StatusCode::OK)["bake_ms"], 180);
+    let save = async |recipe: &Value| {
+        let saved = kitchen.put("/v1/recipes/margherita", recipe.clone()).await.expect(StatusCode::OK);
+        let keys = saved["warnings"].as_array().unwrap().iter().map(|warning| warning["message"]["key"].clone());
+        json!([Value::from_iter(keys), saved["allergens"], saved["bake_ms"]])
+    };
+    let warnings = ["warning.precaution_kept", "warning.allergen_misspelt", "warning.bake_short"];
+    assert_eq!(save(&recipe).await, json!([warnings, ["gluten", "glutten", "milk"], 180]));
+    recipe["remove_precautions"] = json!(["allergens/gluten"]);
+    let removed = save(&recipe).await;
+    assert_eq!(json!([removed[0][0], removed[1]]), json!(["warning.allergen_removed", ["glutten", "milk"]]));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -31,6 +31,12 @@ class Allergies(Case):
         self.assertEqual(order["allergy"], {"avoid": ["fish", "nuts"], "conflicts": [CONFLICT], "accepted": []})
         self.assertRaisesRegex(ApiError, "409", self.kitchen.collect_order, "a")
 
+    def test_note_is_confirmed_at_hand_out(self):
+        self.kitchen.place_order("a", ["brownie"], note="senza noci")
+        notes = self.kitchen.wait_for_order("a", 60)["unread_notes"]
+        self.assertRaisesRegex(ApiError, "409", self.kitchen.collect_order, "a")
+        self.assertEqual(self.kitchen.collect_order("a", read_notes=notes)["status"], "COLLECTED")
+
     def test_added_item_with_conflict_is_refused_until_accepted(self):
         self.kitchen.place_order("a", ["margherita"], avoid_allergens=["nuts"], accept_allergen_conflicts=True)
         items = ["margherita", "brownie"]

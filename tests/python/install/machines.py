@@ -4,6 +4,7 @@ The tests must run in network and PID namespaces of their own (see main.rs), so 
 """
 
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -14,6 +15,12 @@ from pathlib import Path
 PATIENCE_S = int(os.environ.get("INSTALL_PATIENCE_S", "120"))
 SWITCH = "switch"
 UNIT_DIRECTORIES = ["/etc/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"]
+# The commands that ask a person for confirmation. These machines have no terminal, so they get `--yes`.
+ASKING = (
+    r"(brigade (?:reset|rotate-keys|backend (?:revoke|restore)|certs revoke)"
+    r"|brigade ctl .*?(?:devices (?:remove|retire|unenrol)|tokens revoke|cluster (?:leave|replace)|upgrade finish|menu import"
+    r"|orders cancel|webhooks remove|backend disconnect))\b(?!.*--yes)"
+)
 
 
 def wait_for(what, probe):
@@ -33,6 +40,7 @@ class Process:
     """A shell command on a machine. Its output goes to a file."""
 
     def __init__(self, machine, command):
+        command = re.sub(ASKING, r"\1 --yes", command)
         self.command = f"{machine.name}$ {command}"
         self.log = machine.network.folder / f"{len(machine.network.processes):03}-{machine.name}.log"
         with self.log.open("w") as log:

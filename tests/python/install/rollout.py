@@ -122,14 +122,14 @@ def upgrade_by_hand(boxes, office):
     install_at_once(boxes, PACKAGE)
     steps = first.run("brigade ctl upgrade check")
     print(steps, flush=True)
-    assert steps.index("Safety") < steps.index("a main backend") < steps.index("Other steps"), steps
-    assert "copy_command" not in steps and "0.5.0:" not in steps, steps
+    assert steps.index("Safety") < steps.index("imports from a platform") < steps.index("Other steps"), steps
+    assert "copy_command" not in steps and "0.6.0:" not in steps, steps
     for box in (first, *others):
         box.run("systemctl restart brigade")
         kitchen.wait_until_redundant(box)
         if box is first:
             box.run("brigade ctl upgrade restarts any-time")
-    office.wait_for_causes("unfinished.rules_11")
+    office.wait_for_causes("unfinished.rules_12")
 
 
 def survive_broken_package(month, boxes, office):
@@ -140,7 +140,7 @@ def survive_broken_package(month, boxes, office):
     assert sorted(map(count_self_restarts, boxes)) == [0, 0, 1]
     assert "not ready" in office.type_command("upgrade finish --group north")
     install_at_once(boxes, PACKAGE)
-    office.wait_for_causes("unfinished.rules_11")
+    office.wait_for_causes("unfinished.rules_12")
     assert sorted(map(count_self_restarts, boxes)) == [0, 0, 1], "the others run this program already"
 
 
@@ -158,11 +158,11 @@ def survive_power_cut(month, boxes):
 
 def finish_from_head_office(month, boxes, office):
     wait_for("the kitchen's offer", lambda: office.read_health().get("finishable_rules"))
-    assert kitchen.read(boxes[0], "upgrade")["rules"] == 10
-    assert "switches to rules version 11" in office.type_command("upgrade finish --group north")
-    office.wait_for_causes()
     assert kitchen.read(boxes[0], "upgrade")["rules"] == 11
-    (kept,) = (path for box in boxes for path in box.state.glob("backups/*-rules10.backup"))
+    assert "switches to rules version 12" in office.type_command("upgrade finish --group north")
+    office.wait_for_causes()
+    assert kitchen.read(boxes[0], "upgrade")["rules"] == 12
+    (kept,) = (path for box in boxes for path in box.state.glob("backups/*-rules11.backup"))
     old = month.add("old", month.last_release)
     shutil.copy(kept, old.home / "kept.backup")
     assert "Restored" in old.serve("brigade init main-street --restore kept.backup --address 127.0.0.1").output

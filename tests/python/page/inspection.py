@@ -48,6 +48,8 @@ def inspect(page, name, sizes=(TABLET, PHONE, WALL), schemes=("dark", "light"), 
             found = find_overflow(page) + (run_axe(page) if width <= TABLET[0] else [])
             findings += [f"{width} px, {scheme}: {finding}" for finding in found]
     page.set_viewport_size(original)
+    # The next draw finds that the buttons have moved, and would make the page ignore a tap.
+    wait_for_redraw(page)
     assert not findings, "\n".join([name, *findings])
 
 

@@ -5,7 +5,7 @@ import time
 
 import pytest
 from inspection import PHONE, TABLET, inspect
-from pages import accept_conflicts, confirm_dialog, fill_dialog, open_order, shoot, show, wait_until
+from pages import accept_conflicts, confirm_dialog, fill_dialog, open_order, shoot, show, submit_dialog, wait_until
 from playwright.sync_api import expect
 from recipes import add_allergen_dishes, change_recipe, forget_law
 
@@ -102,7 +102,20 @@ def test_nut_allergy_goes_from_counter_to_label(kitchen, visit, new_page):
         page.keyboard.press("Escape")
     assert dark_rows[1] > dark_rows[0] + 10
     page.locator(".handout", has_text="ALLERGY").click()
+    submit_dialog(page)
     wait_for_status(kitchen, order["id"], "COLLECTED")
+
+
+def test_note_in_any_language_is_confirmed_beside_allergens(kitchen, visit):
+    cook(kitchen, "luca", ["roma"], note="senza glutine")
+    page = visit(kitchen, "tablet", width=1280, height=800)
+    page.locator(".handout", has_text="luca").click()
+    for text in ["senza glutine", "gluten (wheat), milk"]:
+        expect(page.locator("#dialog[open]")).to_contain_text(text)
+    look(page, "note-at-hand-out")
+    assert kitchen.get("/v1/orders/luca")["doubts"] == ["note_unread"]
+    submit_dialog(page)
+    wait_for_status(kitchen, "luca", "COLLECTED")
 
 
 def test_override_covers_only_conflicts_that_were_shown(kitchen, visit):
@@ -312,7 +325,7 @@ def test_unread_words_take_one_tap_and_served_guest_is_warned(kitchen, visit, ne
     words = "allergic to <b>kiwi</b>"
     cook(kitchen, "kiwi", ["roma"], note=words, avoid_allergens=["sesame"])
     page = visit(kitchen, "tablet", width=1280, height=800)
-    card = page.locator(".question", has_text="not fully understood")
+    card = page.locator(".question", has_text="may be about an allergy")
     expect(card.locator("q")).to_contain_text(words)
     expect(card.locator(".add-allergy")).to_be_visible()
     shoot(page, "unread-card")

@@ -222,7 +222,7 @@ def test_price_changes_without_loss_and_removed_allergen_reaches_staff(chain, of
     expect(review()).to_contain_text("Funghi (kitchen1, kitchen2): the allergen celery is no longer declared")
     inspect(office, "office-loss")
     save()
-    wait_until("staff are asked", lambda: "removed the allergen celery" in json.dumps(read("kitchen1")["overview"]))
+    wait_until("staff are asked", lambda: "weaken the allergen celery" in json.dumps(read("kitchen1")["overview"]))
 
 
 def test_refused_import_is_retried_and_removed(chain, office):

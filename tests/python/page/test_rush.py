@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 from inspection import inspect
-from pages import shoot, wait_until
+from pages import shoot, submit_dialog, wait_until
 from playwright.sync_api import expect
 from printer import Printer, scan_label
 
@@ -53,6 +53,8 @@ class Hand:
         if target:
             self.page.mouse.click(target["x"], target["y"])
             self.page.evaluate("new Promise(requestAnimationFrame)")
+            if self.page.locator("#dialog[open]", has_text="^XZ").count():
+                submit_dialog(self.page)
             self.page.keyboard.press("Escape")
             is_guarded = self.page.evaluate("window.pressedAt") - target["seenAt"] < SETTLE_MS
             assert not is_guarded or set(self.sent) - before <= set(re.findall(r"guest-\d+", target["text"]))

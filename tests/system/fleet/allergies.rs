@@ -15,7 +15,7 @@ async fn send_to_backend(fleet: &Fleet, method: Method, body: Value) {
 
 /// The request is refused while a conflict is open.
 async fn hand_out(fleet: &Fleet) -> bool {
-    fleet.kitchens[0].client.post(&format!("{ORDER}/collection"), &json!({})).await
+    fleet.kitchens[0].client.post(&format!("{ORDER}/collection"), &json!({ "read_notes": ["No kiwi"] })).await
 }
 
 async fn place_order(fleet: &Fleet) {

@@ -26,6 +26,8 @@ class OptionalOrderFields(TypedDict, total=False):
     allergy: Allergy
     item_allergens: list[ItemAllergens]
     staff_notes: list[str]
+    doubts: list[str]
+    unread_notes: list[str]
 
 
 class Order(OptionalOrderFields):
@@ -90,8 +92,10 @@ class Kitchen:
     def cancel_order(self, id: str, reason: str) -> Order:
         return self._request_order("POST", id, "/cancellation", {"reason": reason})
 
-    def collect_order(self, id: str) -> Order:
-        return self._request_order("POST", id, "/collection")
+    def collect_order(self, id: str, *, read_notes: Sequence[str] = (), allergy_asked: bool = False) -> Order:
+        """Hands the order out. Pass its `unread_notes` once a person has read them, and `allergy_asked` once they have asked the guest."""
+        confirmed = {"read_notes": list(read_notes), "allergy_asked": allergy_asked}
+        return self._request_order("POST", id, "/collection", {name: value for name, value in confirmed.items() if value} or None)
 
     def wait_for_order(self, id: str, timeout: float = 3600) -> Order:
         """Waits until the order is ready or can no longer become ready, and returns it. Check its `status`."""

@@ -161,6 +161,10 @@ pub enum DecisionWord {
     WriteOff,
     /// The device has been cleaned.
     Cleaned,
+    /// The precaution stays.
+    Keep,
+    /// The precaution goes.
+    Remove,
 }
 
 /// A lane of a device.

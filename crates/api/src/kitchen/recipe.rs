@@ -108,7 +108,7 @@ declare! {
         #[serde(default, skip_serializing_if = "String::is_empty")]
         #[schema(max_length = 60)]
         pub category: String,
-        /// Maximum time from packing to hand-out, in milliseconds. After that, staff are asked to hand it out or remake it. Default: no limit.
+        /// Maximum time from packing to hand-out, in milliseconds. After that, staff are asked to hand it out or remake it. Default: two hours.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<u64>, minimum = 1, maximum = 86_400_000)]
         pub holding_ms: Option<Millis>,

@@ -34,6 +34,12 @@ define_order_views! {
     /// The guest's phone number.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub phone: String,
+    /// The reasons why the order may not leave the kitchen.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub doubts: Vec<Keyword>,
+    /// The guest's notes that a person must read before the hand-out.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unread_notes: Vec<String>,
 }
 
 define_line_view! {

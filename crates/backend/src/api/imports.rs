@@ -18,8 +18,8 @@ use super::problems::{Kind, Problem};
 use super::refused_imports;
 use super::views::OrderView;
 use crate::import::{
-    Import, ImportError, Intent, Platform, StatusUpdate, export_status_with, import_order, read_due_time, read_key,
-    read_origin,
+    Import, ImportError, Intent, Mapping, Platform, StatusUpdate, export_status_with, import_order, read_due_time,
+    read_key, read_origin,
 };
 use crate::orders::importing::{ImportRefusal, Imported, Source};
 use crate::orders::order::State as OrderState;
@@ -113,12 +113,36 @@ pub(super) async fn receive(backend: &Backend, arrival: Arrival, entry: AuditEnt
     }
 }
 
+/// Returns the platform's mapping, with the menu of the kitchen that is to make this order.
+pub(super) async fn read_mapping_for(
+    backend: &Backend,
+    platform: Platform,
+    payload: &serde_json::Value,
+    owner: &str,
+    id: &brigade_protocol::Id,
+) -> Result<Mapping, crate::store::Error> {
+    let mut mapping = super::import_groups::read_mapping(backend, platform).await?;
+    let known = backend.store().order(id).await?;
+    let kitchen = mapping.find_kitchen(owner, &read_origin(platform, payload)).cloned();
+    let directory = backend.kitchens.directory();
+    // If the location has no kitchen, the order is refused for that reason, so any menu will do.
+    let own = kitchen.and_then(|id| directory.row(&id));
+    for report in
+        own.into_iter().chain(directory.rows().filter(|_| own.is_none())).filter_map(|row| row.report.as_ref())
+    {
+        report.menu.iter().for_each(|(id, offer)| mapping.menu.add_offer(id.as_str(), offer));
+        report.quotes.keys().for_each(|id| mapping.menu.add_untitled(id.as_str()));
+    }
+    known.iter().flat_map(|row| &row.body.items).for_each(|item| mapping.menu.add_ordered(item));
+    Ok(mapping)
+}
+
 async fn apply(backend: &Backend, arrival: &Arrival, entry: AuditEntry) -> Result<Response, Problem> {
     let platform = arrival.platform;
     let payload = &arrival.payload;
-    let mapping = &super::import_groups::read_mapping(backend, platform).await?;
-    let Import { key, intent } = import_order(platform, payload, mapping)?;
     let id = arrival.derive_id();
+    let mapping = &read_mapping_for(backend, platform, payload, &arrival.owner, &id).await?;
+    let Import { key, intent } = import_order(platform, payload, mapping)?;
     let entry = AuditEntry { object: format!("orders/{id}"), ..entry };
     match (intent, &arrival.sender) {
         (Intent::Place(mut body), sender) => {
@@ -236,7 +260,11 @@ pub(super) fn write_status(
 
 impl From<ImportError> for Problem {
     fn from(error: ImportError) -> Self {
-        Self::new(Kind::Invalid, error)
+        match &error {
+            ImportError::UnknownDish(name) => Self::new(Kind::UnknownRecipe, &error).with("recipe", name.as_str()),
+            ImportError::UnknownChoice { .. } => Self::new(Kind::UnknownOption, error),
+            _ => Self::new(Kind::Invalid, error),
+        }
     }
 }
 

@@ -11,13 +11,12 @@ use utoipa::ToSchema;
 use crate::orders::new_order::NewOrder;
 use crate::store::{AuditEntry, OrderRow};
 use crate::{Backend, OrderEdit};
-use brigade_api::allergy::{check_fields, read_avoided, read_avoided_by_item};
+use brigade_api::allergy::{Avoided, check_fields};
 use brigade_api::backend::order::ItemsBody;
 use brigade_api::fields::read_nullable;
 use brigade_api::kitchen::placing::choose_time;
 use brigade_protocol as protocol;
 use brigade_protocol::allergens::{Allergy, Conflict};
-use brigade_protocol::dish::Allergens;
 use brigade_protocol::item::{Item, read_optional_items};
 use brigade_types::text::read_optional_line;
 use brigade_web::Timestamp;
@@ -64,16 +63,16 @@ pub async fn replace_items(
 
 brigade_api::define_edit_body! {
     /// Further allergens that the guest avoids. None is ever removed.
-    #[serde(default, deserialize_with = "read_avoided")]
+    #[serde(default)]
     #[schema(value_type = Vec<String>)]
-    avoid_allergens: Allergens,
+    avoid_allergens: Avoided,
     /// Accept all conflicts that the order has after this edit. The decision is recorded.
     #[serde(default)]
     accept_allergen_conflicts: bool,
     /// For each dish in `items`, the allergens that only its guest avoids. Count a dish with a quantity that many times.
-    #[serde(default, deserialize_with = "read_avoided_by_item")]
+    #[serde(default)]
     #[schema(value_type = Vec<Vec<String>>)]
-    avoid_by_item: Vec<Allergens>,
+    avoid_by_item: Vec<Avoided>,
     /// Accept only these conflicts, as a refusal has listed them in `conflicts`. The decision is recorded.
     #[serde(default)]
     #[schema(value_type = Vec<Conflict>)]
@@ -129,9 +128,10 @@ pub async fn edit(
         items,
         note,
         ready_wall: ready_at.map(|time| time.map(|time| time.0)),
-        avoid_allergens: body.avoid_allergens,
+        unread: body.avoid_allergens.list_words(&avoid_by_item),
+        avoid_allergens: body.avoid_allergens.allergens,
         accept_allergen_conflicts: body.accept_allergen_conflicts,
-        avoid_by_item,
+        avoid_by_item: Avoided::list_allergens(&avoid_by_item),
         accepted_conflicts,
         staff_note,
         ..OrderEdit::default()

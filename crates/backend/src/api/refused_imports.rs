@@ -136,12 +136,15 @@ pub async fn show(
     Id(id): Id<protocol::Id>,
 ) -> Result<JsonBody<RefusedOrder>, Problem> {
     let import = find(&backend, &id).await?;
-    let mapping = super::import_groups::read_mapping(&backend, import.platform).await?;
+    let mapping =
+        super::imports::read_mapping_for(&backend, import.platform, &import.payload, &import.client, &id).await?;
     let (unknown_group, avoid_allergens) =
         match import_order(import.platform, &import.payload, &mapping).map(|read| read.intent) {
-            Ok(Intent::Place(body)) => (None, Some(body.avoid_allergens.iter().map(ToString::to_string).collect())),
+            Ok(Intent::Place(body)) => {
+                (None, Some(body.avoid_allergens.allergens.iter().map(ToString::to_string).collect()))
+            }
             Err(ImportError::UnknownGroup(name)) => (Some(name), None),
-            Ok(Intent::Cancel | Intent::Ignore) | Err(ImportError::Format(_) | ImportError::Invalid(_)) => (None, None),
+            Ok(Intent::Cancel | Intent::Ignore) | Err(_) => (None, None),
         };
     let allergen_conflicts = extract_conflicts(&import.reason).map(str::to_owned);
     let conflicts = allergen_conflicts.as_deref().map(parse_conflicts).unwrap_or_default();

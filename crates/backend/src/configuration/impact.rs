@@ -1,7 +1,7 @@
 //! Compares a change of the configuration with the recipes that the kitchens really serve.
 //!
-//! A kitchen applies every recipe of a new configuration, not only the changed ones. A new price for one dish therefore also replaces what
-//! staff have changed in another, so all recipes are compared.
+//! A kitchen applies only what head office has changed, and asks its staff before it loses a precaution. One that has yet to finish its
+//! upgrade to rules version 12 applies every recipe whole.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,6 +9,7 @@ use brigade_api::Message;
 use brigade_api::backend::rollout::RolloutState;
 use brigade_api::menu::MenuFinding;
 use brigade_kitchen::Recipe;
+use brigade_kitchen::backend::merging::{Winner, merge_recipes};
 use brigade_menu::Losses;
 use brigade_protocol::Id;
 
@@ -55,6 +56,7 @@ struct Cohort {
     groups: BTreeSet<Id>,
     /// The kitchen's ID, if it has its own recipes.
     own: String,
+    follows_changes: bool,
 }
 
 impl Change<'_> {
@@ -126,9 +128,10 @@ pub(crate) async fn list_losses(editor: &Configurations, change: Change<'_>) -> 
             [&comparison.before, &comparison.after].map(|chain| chain.list_for(&cohort.own, &cohort.groups));
         for served in menu.values() {
             let id = Id::from(&served.id);
-            if let Some(Some(recipe)) = new.get(&id) {
-                comparison.losses.compare_limits(&kitchens, served, old.get(&id).copied().flatten(), recipe);
-            }
+            let (Some(Some(recipe)), base) = (new.get(&id), old.get(&id).copied().flatten()) else { continue };
+            let merged =
+                base.filter(|_| cohort.follows_changes).map(|base| merge_recipes(base, recipe, served, Winner::Change));
+            comparison.losses.compare_limits(&kitchens, served, base, merged.as_ref().unwrap_or(recipe));
         }
     }
     Ok(comparison.losses.into_findings())
@@ -156,12 +159,14 @@ impl Comparison<'_> {
     fn compare_report(&mut self, kitchen: &Listing<'_>, stamp: Option<&MenuStamp>) {
         let (id, groups, report) = (kitchen.id(), &kitchen.profile.groups, kitchen.report);
         let [old, new] = [&self.before, &self.after].map(|chain| chain.list_for(id.as_str(), groups));
+        let follows_changes = kitchen.find_rules().follows_recipes();
         let stamp = stamp.filter(|stamp| served::is_current(stamp.revision, report));
         for (recipe_id, recipe) in new.iter().filter_map(|(id, recipe)| Some((*id, (*recipe)?))) {
             let is_taken_over = !old.contains_key(recipe_id);
             let unknown = match report.menu.get(recipe_id) {
                 Some(offer) => {
-                    self.losses.compare_offer(id, offer, recipe);
+                    let base = old.get(recipe_id).copied().flatten().filter(|_| follows_changes);
+                    self.losses.compare_offer(id, offer, base, recipe);
                     stamp.is_none().then_some("warning.limits_unknown")
                 }
                 None => (kitchen.row.report.is_none() || report.quotes.contains_key(recipe_id))
@@ -171,7 +176,7 @@ impl Comparison<'_> {
                 self.losses.add(Message::new(key), recipe, std::slice::from_ref(id));
             }
         }
-        if matches!(self.change, Change::Rollback(_)) {
+        if matches!(self.change, Change::Rollback(_)) && !follows_changes {
             let returned = old.iter().filter(|(id, _)| !new.contains_key(*id)).filter_map(|(_, recipe)| *recipe);
             for recipe in returned.filter(|recipe| declares_allergens(recipe)) {
                 self.losses.add(Message::new("warning.allergens_own"), recipe, std::slice::from_ref(id));
@@ -183,6 +188,7 @@ impl Comparison<'_> {
             let cohort = Cohort {
                 digest: stamp.digest.clone(),
                 groups: groups.iter().filter(is_tried).cloned().collect(),
+                follows_changes,
                 own: if has_own { id.to_string() } else { String::new() },
             };
             self.cohorts.entry(cohort).or_default().push(id.clone());

@@ -17,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use brigade_api::backend::rollout::RolloutState;
 use brigade_protocol::Id;
 use brigade_protocol::exchange::Configuration;
 
@@ -114,6 +115,23 @@ impl PriceList {
 }
 
 impl Layers {
+    /// Returns the recipes that a rollback since the version `followed` has given their present value.
+    pub fn list_rolled_back(&self, followed: u64) -> Vec<Id> {
+        let is_new = |rollout: &&Rollout| rollout.state == RolloutState::RolledBack && rollout.version > followed;
+        let is_replaced = |id: &Id, rollout: &Rollout| {
+            // A kitchen that was out of reach may get a rollback and a later change together.
+            let returned = rollout.replaced.as_ref().map(|replaced| replaced.recipes.get(id));
+            let is_tried =
+                |other: &Rollout| other.is_on_trial_in(&self.groups) && other.change.recipes.contains_key(id);
+            returned.is_some_and(|recipe| recipe != self.all.recipes.get(id)) || self.rollouts.iter().any(is_tried)
+        };
+        let list = |rollout: &Rollout| {
+            Vec::from_iter(rollout.change.recipes.keys().filter(|id| !is_replaced(id, rollout)).cloned())
+        };
+        let rolled_back = self.rollouts.iter().filter(is_new).filter(|rollout| rollout.concerns(&self.groups));
+        Vec::from_iter(BTreeSet::from_iter(rolled_back.flat_map(list)))
+    }
+
     /// Returns the configuration to send. A recipe or setting that a rollout named, and that no layer has now, is to be restored.
     pub fn merge(self) -> Configuration {
         let mut document = self.all;
@@ -128,7 +146,14 @@ impl Layers {
         let changes = || self.rollouts.iter().filter(|rollout| rollout.version > 0).map(|rollout| &rollout.change);
         let restore_recipes = list_missing(changes().flat_map(|change| change.recipes.keys()), &recipes);
         let restore_settings = list_missing(changes().flat_map(|change| change.settings.keys()), &settings);
-        Configuration { version: self.version, recipes, settings, restore_recipes, restore_settings }
+        Configuration {
+            version: self.version,
+            recipes,
+            settings,
+            restore_recipes,
+            restore_settings,
+            rolled_back_recipes: Vec::new(),
+        }
     }
 }
 

@@ -36,7 +36,9 @@ impl Exchange {
         let held: BTreeSet<&Held> = request.held.iter().collect();
         let open = || own.iter().filter(|row| row.standing.state.is_open());
         let new = open().filter(|row| !held.contains(&as_held(row)) && (keeps_allergies || !row.has_allergy()));
-        let assignments = new.map(|row| (assignment(row, self.core.seal_receipt(kitchen, row), wall), row));
+        let recovered_wall = self.core.state.lock().recovered_wall;
+        let assignments =
+            new.map(|row| (assignment(row, self.core.seal_receipt(kitchen, row), wall, recovered_wall), row));
         let changes = own.iter().filter_map(|row| Some((row.find_pending_change(wall)?, row)));
         let mut allergies = Vec::new();
         let answer = ExchangeAnswer {
@@ -95,7 +97,9 @@ impl Exchange {
         if self.kitchens.directory().version_for(kitchen) <= followed {
             return Ok(None);
         }
-        let mut configuration = Box::pin(self.core.store().layers(kitchen, self.core.now().wall)).await?.merge();
+        let layers = Box::pin(self.core.store().layers(kitchen, self.core.now().wall)).await?;
+        let mut configuration =
+            Configuration { rolled_back_recipes: layers.list_rolled_back(followed), ..layers.merge() };
         configuration.version = configuration.version.min(followed.saturating_add(VERSION_STEP_MAX));
         let reported = self.kitchens.directory().row(kitchen).and_then(|row| row.report.as_ref()?.rules);
         let rules = match request.allergies {
@@ -113,7 +117,7 @@ pub(super) fn as_held(row: &OrderRow) -> Held {
     Held { order: row.id.clone(), assignment: row.standing.assignment }
 }
 
-fn assignment(row: &OrderRow, receipt: String, wall: u64) -> Assignment {
+fn assignment(row: &OrderRow, receipt: String, wall: u64, recovered_wall: u64) -> Assignment {
     Assignment {
         order: row.id.clone(),
         assignment: row.standing.assignment,
@@ -128,6 +132,7 @@ fn assignment(row: &OrderRow, receipt: String, wall: u64) -> Assignment {
         ready_wall: row.body.ready_wall(),
         late_ms: wall.checked_sub(row.due_wall()).filter(|ms| *ms > 0),
         receipt,
+        is_restored: recovered_wall > 0 && row.amendment.placed_after_recovery != recovered_wall,
     }
 }
 

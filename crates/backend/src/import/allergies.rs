@@ -1,8 +1,8 @@
 //! Finds a guest's answers to questions such as "Allergies". The platforms' orders have no field of their own for them.
 //!
-//! An answer stays in the note, in a form that the kitchen recognises. A word that is not understood therefore reaches its staff.
+//! An answer stays in the note, in a form that makes the kitchen ask its staff to read it at once.
 
-use brigade_types::allergens::words::{is_affirmation, is_denial, read_allergens, read_note, speaks_of_allergy};
+use brigade_types::allergens::words::{is_denial, speaks_of_allergy};
 use brigade_types::item::NOTE_CHARS_MAX;
 
 use super::line::{Line, Modifier};
@@ -25,8 +25,13 @@ impl Mapping {
             let answer = format!("{:.NOTE_CHARS_MAX$}", modifier.name.as_ref().unwrap_or(&modifier.key));
             match modifier.groups.iter().rfind(|name| self.asks_for_allergies(name)) {
                 Some(question) => write_answer(question.trim(), &answer),
-                None if answer.contains(':') => self.mark_answers(&answer),
-                None => String::new(),
+                None => match answer.split_once(':') {
+                    Some((question, answer)) if self.asks_for_allergies(question) => {
+                        write_answer(question.trim(), answer.trim())
+                    }
+                    Some(_) => self.mark_answers(&answer),
+                    None => String::new(),
+                },
             }
         };
         let note = line.note.iter().map(|note| self.mark_answers(&format!("{note:.NOTE_CHARS_MAX$}")));
@@ -50,17 +55,13 @@ impl Mapping {
     }
 }
 
-/// Returns the note for a question and its answer. Staff are asked about the question's wording only if the answer refers to it.
+/// Returns the note for a question and its answer. It is empty if the answer means "no allergy".
 pub(super) fn write_answer(question: &str, answer: &str) -> String {
-    let is_plain = |note: &str| speaks_of_allergy(note) && read_note(note).unread.is_none();
-    let whole = format!("{question}: {answer}");
-    let named = Vec::from_iter(read_allergens(question).0.iter().map(|allergen| format!(", {allergen}")));
-    let short = format!("Allergies: {answer}{}", named.concat());
-    match whole {
-        _ if is_plain(&whole) => whole,
-        _ if is_denial(answer) => String::new(),
-        _ if is_plain(&format!("Allergies: {answer}")) && !is_affirmation(answer) => short,
-        _ if speaks_of_allergy(question) => whole,
-        _ => format!("Allergies: {whole}"),
+    if is_denial(answer) {
+        String::new()
+    } else if speaks_of_allergy(question) {
+        format!("{question}: {answer}")
+    } else {
+        format!("Allergies: {question}: {answer}")
     }
 }

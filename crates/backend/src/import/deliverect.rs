@@ -113,8 +113,14 @@ fn list_lines(product: &Product, factor: usize, remark: &str, mapping: &Mapping)
     if product.is_combo && !product.sub_items.is_empty() {
         return list_all_lines(&product.sub_items, count, &bound_remark(Some(&note)), mapping);
     }
-    let mut lines =
-        vec![Line { product: product.plu.clone(), count, size: None, modifiers: Vec::new(), note: Some(note) }];
+    let mut lines = vec![Line {
+        product: product.plu.clone(),
+        name: Some(product.name.clone().unwrap_or_default()),
+        count,
+        size: None,
+        modifiers: Vec::new(),
+        note: Some(note),
+    }];
     add_sub_items(&mut lines, product, &Nesting { factor: 1, is_wanted: true, groups: Vec::new() }, mapping)?;
     Ok(lines)
 }

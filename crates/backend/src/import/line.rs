@@ -4,16 +4,18 @@ use std::collections::BTreeMap;
 
 use serde_json::{Number, Value, json};
 
-use brigade_types::ids::is_id;
 use brigade_types::item::{Item, Part};
 
 use super::allergies::write_answer;
+use super::catalogue::Reference;
 use super::groups::names_removal;
 use super::mapping::clean_text;
 use super::{Group, ImportError, Mapping, refuse};
 
 pub(super) struct Line {
     pub product: String,
+    /// The name that the guest has seen, if `product` is a code.
+    pub name: Option<String>,
     pub count: usize,
     pub size: Option<String>,
     pub modifiers: Vec<Modifier>,
@@ -39,6 +41,10 @@ impl Mapping {
         let (mut notes, mut portions) =
             (Vec::from_iter(line.note.as_deref().map(|note| self.mark_answers(note))), Portions::new());
         let mut answers = Vec::new();
+        let dish = match self.recipes.get(&line.product) {
+            Some(id) => id.to_string(),
+            None => self.menu.find_dish(Reference { key: &line.product, name: line.name.as_deref() })?,
+        };
         for modifier in &line.modifiers {
             match self.resolve_modifier(modifier)? {
                 (Group::Ignore, _) => {}
@@ -53,7 +59,7 @@ impl Mapping {
                         "the name of \"{key:.100}\" suggests a removal: list it under `options` in the configuration"
                     )));
                 }
-                (group, key) => self.add_portions(&mut portions, group, &key, modifier.quantity)?,
+                (group, key) => self.add_portions(&mut portions, &dish, (group, &key), modifier)?,
             }
         }
         if sizes.len() > 1 {
@@ -62,9 +68,11 @@ impl Mapping {
         // Every word after an answer counts as a part of it.
         notes.extend(answers);
         notes.retain(|note| !note.trim().is_empty());
+        let find_size =
+            |key: &String| self.sizes.get(key).map_or_else(|| self.menu.find_size(&dish, key), |id| Ok(id.to_string()));
         let item = json!({
-            "recipe": find_id(&line.product, self.recipes.get(&line.product))?,
-            "size": sizes.first().map(|key| find_id(key, self.sizes.get(key))).transpose()?,
+            "recipe": dish,
+            "size": sizes.first().map(find_size).transpose()?,
             "options": portions.into_iter().flat_map(list_choices).collect::<Value>(),
             "note": clean_text(Some(&notes.join("; "))),
         });
@@ -137,12 +145,19 @@ impl Mapping {
     }
 
     /// A platform may list a modifier twice to indicate a double portion.
-    fn add_portions(&self, all: &mut Portions, group: Group, key: &str, quantity: f64) -> Result<(), ImportError> {
+    fn add_portions(
+        &self,
+        all: &mut Portions,
+        dish: &str,
+        (group, key): (Group, &str),
+        modifier: &Modifier,
+    ) -> Result<(), ImportError> {
         let choice = self.options.get(key);
         let each = choice.and_then(|choice| Number::from(choice.quantity).as_f64()).unwrap_or(1.0);
-        let portions = if group.removes() { 0.0 } else { quantity * each };
+        let portions = if group.removes() { 0.0 } else { modifier.quantity * each };
         let part = group.find_half().or(choice.map(|choice| choice.part)).unwrap_or_default();
-        let parts = all.entry(find_id(key, choice.map(|choice| &choice.id))?).or_default();
+        let find = || self.menu.find_option(dish, Reference { key, name: modifier.name.as_deref() });
+        let parts = all.entry(choice.map_or_else(find, |choice| Ok(choice.id.to_string()))?).or_default();
         if parts.get(&part).is_some_and(|sum| (*sum == 0.0) != (portions == 0.0)) {
             return Err(refuse(format!(
                 "\"{key:.100}\" is both added and removed: ask the guest, and place the order by hand"
@@ -167,13 +182,4 @@ fn list_choices((id, mut parts): (String, BTreeMap<Part, f64>)) -> impl Iterator
         }
     }
     parts.into_iter().map(move |(part, quantity)| json!({ "id": id, "part": part, "quantity": quantity }))
-}
-
-fn find_id(key: &str, listed: Option<&impl ToString>) -> Result<String, ImportError> {
-    let id = listed.map_or_else(|| clean_text(Some(key)).to_lowercase().replace(' ', "-"), ToString::to_string);
-    if is_id(&id) {
-        Ok(id)
-    } else {
-        Err(refuse(format!("\"{key:.100}\" is unknown: list it under `imports` in the configuration")))
-    }
 }

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use brigade_types::Millis;
 use brigade_types::allergens::Allergy;
-use brigade_types::allergens::words::read_note;
+use brigade_types::allergens::words::find_named;
 use brigade_types::handover::{Destination, PHONE_CHARS_MAX, TABLE_CHARS_MAX};
 use brigade_types::ids::{OptionId, RecipeId};
 use brigade_types::item::{Choice, NOTE_CHARS_MAX};
@@ -17,13 +17,13 @@ use brigade_types::text::{clean_line, is_control};
 use brigade_web::Timestamp;
 
 use super::line::Line;
-use super::{Group, ImportError, Intent, Statuses, refuse};
+use super::{Catalogue, Group, ImportError, Intent, Statuses, refuse};
 use crate::orders::new_order::ITEMS_MAX;
 
 const DELIVERY_MS: Millis = 20 * 60_000;
 
 /// The `imports.PLATFORM` table in the configuration. Its keys are PLUs for Deliverect, and names for the other platforms. An unlisted key
-/// is converted to an ID by lowercasing it and replacing spaces with hyphens.
+/// is looked up in `menu`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Mapping {
@@ -55,6 +55,9 @@ pub struct Mapping {
     pub statuses: Statuses,
     /// For each shop's name, the file with the secret that signs its webhooks.
     pub secret_files: BTreeMap<String, PathBuf>,
+    /// The menu of the order's kitchen. The configuration does not have it.
+    #[serde(skip)]
+    pub menu: Catalogue,
 }
 
 /// An order that still uses the platform's product names.
@@ -72,6 +75,12 @@ pub(super) struct ForeignOrder {
 }
 
 impl Mapping {
+    /// Returns the kitchen of an order's location. `owner` is the name of the shop's token.
+    pub(crate) fn find_kitchen(&self, owner: &str, origin: &super::Origin) -> Option<&brigade_protocol::Id> {
+        let location = origin.location.as_ref()?;
+        self.locations.get(&format!("{owner}/{location}")).or_else(|| self.locations.get(location))
+    }
+
     /// Returns when the food must be ready, if it must arrive at `wall`.
     pub(super) fn subtract_drive(&self, wall: u64) -> u64 {
         wall.saturating_sub(self.delivery_ms.unwrap_or(DELIVERY_MS))
@@ -98,7 +107,7 @@ impl Mapping {
         let note = clean_text(Some(&Vec::from_iter(notes.filter(|note| !note.trim().is_empty())).join("; ")));
         // A value that is mapped to a topping is in no note, but may still name an allergen.
         let answers = order.lines.iter().flat_map(|line| self.list_answers(line));
-        let mut allergy = Allergy::new(answers.flat_map(|answer| read_note(&answer).allergens).collect());
+        let mut allergy = Allergy::new(answers.flat_map(|answer| find_named(&answer)).collect());
         allergy.read_notes(&format!("{note:.NOTE_CHARS_MAX$}"), &items);
         // Long names are truncated. Long notes are rejected instead, because a note may mention an allergy.
         let shorten = |text: Option<&str>, max| clean_text(text).chars().take(max).collect::<String>();

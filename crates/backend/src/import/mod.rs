@@ -3,6 +3,7 @@
 //! All functions are pure, and are called from `api::imports`. See tests/golden/imports for examples and for the source of each format.
 
 mod allergies;
+mod catalogue;
 mod deliverect;
 mod groups;
 mod line;
@@ -21,6 +22,7 @@ use utoipa::ToSchema;
 use crate::orders::new_order::NewOrder;
 use crate::orders::order::State;
 
+pub use catalogue::Catalogue;
 pub use groups::Group;
 pub use mapping::Mapping;
 pub use origin::{Origin, read_origin};
@@ -78,6 +80,14 @@ pub enum ImportError {
         "the option group \"{0:.100}\" is unknown: say on head office's page whether it adds or removes, or list it under `groups` in the configuration"
     )]
     UnknownGroup(String),
+    #[error(
+        "the menu has no dish \"{0:.100}\": give a dish that title, or list it under `recipes` in the configuration"
+    )]
+    UnknownDish(String),
+    #[error(
+        "{dish} has no size or topping \"{name:.100}\": give one that title, or list it under `imports` in the configuration"
+    )]
+    UnknownChoice { dish: String, name: String },
 }
 
 pub fn import_order(platform: Platform, payload: &Value, mapping: &Mapping) -> Result<Import, ImportError> {

@@ -198,6 +198,7 @@ fn convert_line(item: LineItem, mapping: &Mapping) -> Result<Line, ImportError> 
     // If an item has only one variation, Square names that variation "Regular".
     let is_size = |name: &String| mapping.sizes.contains_key(name) || !matches!(name.as_str(), "" | "Regular");
     Ok(Line {
+        name: None,
         product: item.name.unwrap_or_else(|| UNNAMED.to_owned()),
         count: parse_quantity(&item.quantity)? as usize,
         size: item.variation_name.filter(is_size),

@@ -198,7 +198,14 @@ fn convert_line(menu: Menu) -> Result<Line, ImportError> {
     let modifiers =
         groups.iter().flat_map(|(group, options)| options.iter().map(|option| convert_option(group, option)));
     let modifiers = modifiers.collect::<Result<_, _>>()?;
-    Ok(Line { product: menu.name, count: menu.quantity.parse()? as usize, size: None, modifiers, note: menu.comment })
+    Ok(Line {
+        product: menu.name,
+        name: None,
+        count: menu.quantity.parse()? as usize,
+        size: None,
+        modifiers,
+        note: menu.comment,
+    })
 }
 
 fn convert_option(group: &str, option: &MenuOption) -> Result<Modifier, ImportError> {

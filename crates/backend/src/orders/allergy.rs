@@ -30,13 +30,13 @@ pub(crate) struct KitchenCopy<'a> {
 
 impl OrderRow {
     pub(crate) fn has_allergy(&self) -> bool {
-        !self.body.avoid_allergens.is_empty()
+        !self.body.avoid_allergens.allergens.is_empty()
     }
 
     /// Includes the allergens that the kitchen has yet to confirm.
     pub(crate) fn to_allergy(&self) -> Allergy {
         let mut allergy = self.amendment.allergy.clone();
-        allergy.avoid.clone_from(&self.body.avoid_allergens);
+        allergy.avoid.clone_from(&self.body.avoid_allergens.allergens);
         allergy.accepted.clone_from(&self.amendment.accepted);
         allergy
     }
@@ -49,7 +49,7 @@ impl OrderRow {
 
     /// Returns true if each of the allergens has reached the kitchen, or is on its way.
     pub(super) fn avoids_all(&self, allergens: &Allergens) -> bool {
-        allergens.is_subset(&self.body.avoid_allergens)
+        allergens.is_subset(&self.body.avoid_allergens.allergens)
             && (self.has_pending_change() || allergens.is_disjoint(&self.amendment.undelivered))
     }
 
@@ -64,7 +64,7 @@ impl OrderRow {
     pub(super) fn keep_allergy(&mut self, mut allergy: Allergy) {
         allergy.accepted.truncate(DECISIONS_MAX);
         allergy.received = allergy.received.into_iter().take(DECISIONS_MAX).collect();
-        self.body.avoid_allergens = std::mem::take(&mut allergy.avoid);
+        self.body.avoid_allergens.allergens = std::mem::take(&mut allergy.avoid);
         self.amendment.accepted = std::mem::take(&mut allergy.accepted);
         self.amendment.allergy = allergy;
     }
@@ -148,7 +148,8 @@ impl KitchenCopy<'_> {
         let mut row = before.clone();
         if row.standing.is_assigned_to(self.kitchen, self.held.assignment) {
             row.add_allergy(&self.allergy);
-            let doubted = if self.is_recalled { &row.body.avoid_allergens } else { &row.amendment.undelivered };
+            let doubted =
+                if self.is_recalled { &row.body.avoid_allergens.allergens } else { &row.amendment.undelivered };
             row.amendment.undelivered = doubted - &self.allergy.avoid;
         } else if row.standing.awaits_hand_out() {
             // The order has left this kitchen. Its decisions were about its own food.

@@ -283,7 +283,9 @@ fn find_obstacle(row: &OrderRow, edit: &OrderEdit, late: &LateEdit, is_forced: b
         Err("it has been started, so its time, name and number can no longer be changed")
     } else if edit.previous_items.as_ref().is_some_and(|previous| !are_same_items(previous, &row.find_target().0)) {
         Err(STALE)
-    } else if row.amendment.requests >= REQUESTS_MAX && late.allergy.avoid.is_subset(&row.body.avoid_allergens) {
+    } else if row.amendment.requests >= REQUESTS_MAX
+        && late.allergy.avoid.is_subset(&row.body.avoid_allergens.allergens)
+    {
         Err("it has been changed too often, so place a new order")
     } else {
         Ok(true)

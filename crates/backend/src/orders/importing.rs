@@ -71,11 +71,6 @@ impl Source<'_> {
         }
         Ok(())
     }
-
-    fn find_kitchen(&self) -> Option<&Id> {
-        let (location, locations) = (self.origin.location.as_ref()?, &self.mapping.locations);
-        locations.get(&format!("{}/{location}", self.owner)).or_else(|| locations.get(location))
-    }
 }
 
 impl Orders {
@@ -107,7 +102,7 @@ impl Orders {
 
     /// Returns the kitchen of the order's location. A location needs no mapping as long as there is only one kitchen.
     async fn locate(&self, source: &Source<'_>) -> Result<Option<Id>, ImportRefusal> {
-        let (platform, kitchen) = (source.platform.as_str(), source.find_kitchen());
+        let (platform, kitchen) = (source.platform.as_str(), source.mapping.find_kitchen(source.owner, &source.origin));
         let problem = match kitchen {
             Some(kitchen) if self.core.store().kitchen(kitchen).await?.is_none() => {
                 format!("is mapped to the unknown kitchen {kitchen}")
@@ -158,7 +153,13 @@ impl Orders {
             return Ok(row);
         }
         let (order, state) = (row.id.clone(), row.standing.state);
-        if row.body.kitchen.as_ref().zip(source.find_kitchen()).is_some_and(|(before, now)| before != now) {
+        if row
+            .body
+            .kitchen
+            .as_ref()
+            .zip(source.mapping.find_kitchen(source.owner, &source.origin))
+            .is_some_and(|(before, now)| before != now)
+        {
             return Err(PlaceError::Differs { order, state, field: "kitchen" }.into());
         }
         // Platforms deliver their messages in any order, and an older one must not undo an edit.

@@ -5,9 +5,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use brigade_api::allergy::{check_fields, read_avoided, read_avoided_by_item};
+use brigade_api::allergy::{Avoided, check_fields};
 use brigade_protocol::allergens::{Allergy, Conflict};
-use brigade_protocol::dish::Allergens;
 use brigade_protocol::{Id, Item, Millis, item};
 use brigade_types::handover::{Destination, Handover};
 use brigade_types::text::read_line;
@@ -67,16 +66,16 @@ pub struct NewOrder {
     pub reference: String,
     /// Allergens that the guest avoids, such as `nuts`.
     // An earlier release can't read a stored order with this field, so its instances can't pass the order on without it.
-    #[serde(default, deserialize_with = "read_avoided", skip_serializing_if = "Allergens::is_empty")]
+    #[serde(default, skip_serializing_if = "Avoided::is_empty")]
     #[schema(value_type = Vec<String>)]
-    pub avoid_allergens: Allergens,
+    pub avoid_allergens: Avoided,
     /// Place the order even if a dish conflicts with `avoid_allergens`. The decision is recorded.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub accept_allergen_conflicts: bool,
     /// For each dish in `items`, the allergens that only its guest avoids. Count a dish with a quantity that many times.
-    #[serde(default, deserialize_with = "read_avoided_by_item", skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(value_type = Vec<Vec<String>>)]
-    pub avoid_by_item: Vec<Allergens>,
+    pub avoid_by_item: Vec<Avoided>,
     /// Accept only these conflicts, as a refusal has listed them in `conflicts`. The decision is recorded.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     #[schema(value_type = Vec<Conflict>)]
@@ -122,15 +121,13 @@ impl NewOrder {
     }
 
     pub(crate) fn to_allergy(&self) -> Allergy {
-        let mut allergy = Allergy::default();
-        allergy.restate(&self.avoid_allergens, &self.items, &self.avoid_by_item);
-        allergy
+        self.avoid_allergens.to_allergy(&self.items, &self.avoid_by_item)
     }
 
     /// Returns the order as it is stored: with all its allergens in one list, and without its decisions and its handover.
     pub(crate) fn to_stored(&self) -> Self {
         Self {
-            avoid_allergens: self.to_allergy().avoid,
+            avoid_allergens: self.to_allergy().avoid.into(),
             avoid_by_item: Vec::new(),
             accept_allergen_conflicts: false,
             accepted_conflicts: BTreeSet::new(),

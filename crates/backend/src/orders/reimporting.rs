@@ -29,7 +29,7 @@ impl Message {
         Self {
             items: body.items.clone(),
             details: body.to_details(0),
-            avoid: body.avoid_allergens.clone(),
+            avoid: body.avoid_allergens.allergens.clone(),
             handover: body.to_handover(),
         }
     }

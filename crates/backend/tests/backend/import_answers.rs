@@ -1,13 +1,13 @@
 //! Tests the allergies of imported orders, and head office's answers to a refused import.
 
 use brigade_backend::import::{Intent, Platform, import_order};
-use brigade_protocol::allergens::words::read_note;
+use brigade_protocol::allergens::words::speaks_of_allergy;
 use reqwest::Method;
 use serde_json::{Value, from_value, json};
 
 use super::allergies::{accept, open};
 use super::chain::{merge, summarize};
-use super::imports::read_file;
+use super::imports::{read_file, read_mapping};
 use super::kitchen::id;
 use super::support::{Instance, Site, both, column};
 
@@ -39,7 +39,7 @@ async fn send_refused(api: &Instance, order: &(Platform, Value)) -> String {
 
 #[test]
 fn answer_about_allergies_gives_allergens_and_stays_in_note() {
-    let mapping = from_value(json!({ "groups": { "I can't eat": "allergy" } })).unwrap();
+    let mapping = read_mapping(json!({ "groups": { "I can't eat": "allergy" } }));
     for (question, answer, expected) in [
         ("Allergies", "TREE_NUTS, dairy; sesame seeds", &["milk", "nuts", "sesame"][..]),
         ("Any allergies?", "kiwi and eggs", &["eggs"]),
@@ -50,6 +50,8 @@ fn answer_about_allergies_gives_allergens_and_stays_in_note() {
         ("Nut allergy", "Yes, also sesame", &["nuts", "sesame"]),
         ("Allergies we should know about", "Coeliac and egg", &["eggs", "gluten"]),
         ("Nut allergy", "No", &[]),
+        ("Nut allergy", "not severe", &["nuts"]),
+        ("Peanut allergy", "none please", &["peanuts"]),
         ("I can't eat", "Wheat", &["gluten"]),
     ] {
         for (platform, payload) in build_orders(question, answer) {
@@ -58,9 +60,8 @@ fn answer_about_allergies_gives_allergens_and_stays_in_note() {
             };
             assert_eq!(json!(order.avoid_allergens), json!(expected), "{platform:?} {answer}");
             let note = &order.items[0].note;
-            let is_unread = ["kiwi and eggs", "arachides"].contains(&answer);
-            assert!(note.ends_with(&format!(": {answer}")), "{note}");
-            assert_eq!(read_note(note).unread.is_some(), is_unread, "{note}");
+            let is_kept = note.ends_with(&format!(": {answer}")) && speaks_of_allergy(note);
+            assert!(if answer == "No" { note.is_empty() } else { is_kept }, "{note}");
             assert!(order.items[0].options.is_empty());
         }
     }
@@ -101,7 +102,7 @@ both! {
     async fn repeated_import_keeps_swapped_dish_and_retries_refused_edit(site: Site) {
         let api = &site.first;
         let mut line = open(api, "k1", &["milk"]).await;
-        let [mut order, ..] = build_orders("Allergies", "No");
+        let [mut order, ..] = build_orders("Extra", "Onions");
         let placed = id(send(api, &order).await["id"].as_str().unwrap());
         line.turn(0).await;
         line.kitchen.orders.get_mut(&placed).unwrap().items = vec!["margherita".parse().unwrap()];

@@ -9,8 +9,7 @@ use super::imports::{import_with, place_with, read_file};
 use super::support::{Site, both};
 
 pub fn describe_item(platform: Platform, payload: &Value, mapping: &Value) -> String {
-    match import_order(platform, payload, &serde_json::from_value(mapping.clone()).unwrap()).map(|import| import.intent)
-    {
+    match import_order(platform, payload, &super::imports::read_mapping(mapping.clone())).map(|import| import.intent) {
         Ok(Intent::Place(order)) => format!("{}{}", order.items[0].describe_extras(), order.items[0].note),
         Err(error) => error.to_string(),
         other => format!("{other:?}"),
@@ -91,7 +90,7 @@ fn delivery_leaves_time_to_drive_and_needs_its_time() {
 
 #[test]
 fn test_order_is_made_only_on_request() {
-    let payload = json!({ "_id": "a", "status": 1, "testOrder": true, "items": [{ "plu": "X", "quantity": 1, "remark": "made", "subItems": null }] });
+    let payload = json!({ "_id": "a", "status": 1, "testOrder": true, "items": [{ "plu": "FUNGHI", "quantity": 1, "remark": "made", "subItems": null }] });
     assert_eq!(describe_item(Platform::Deliverect, &payload, &json!({})), "Ok(Ignore)");
     assert_eq!(describe_item(Platform::Deliverect, &payload, &json!({ "accept_test_orders": true })), "made");
 }

@@ -11,15 +11,31 @@ use super::support::{Site, both};
 const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/golden/imports");
 const PLATFORMS: [&str; 3] = ["deliverect", "square", "tastyigniter"];
 
+const DISHES: &str = "Margherita|Funghi|Diavola|Quattro Formaggi";
+const TOPPINGS: &str = "Onions|Olives";
+
 pub fn read_file(name: &str) -> Value {
     serde_json::from_slice(&std::fs::read(format!("{GOLDEN}/{name}.json")).unwrap()).unwrap()
+}
+
+/// Returns a mapping with a menu that has the dishes, sizes and toppings of the example payloads.
+pub fn read_mapping(table: Value) -> Mapping {
+    let mut mapping: Mapping = serde_json::from_value(table).unwrap();
+    let name = |title: &str| title.to_lowercase().replace(' ', "-");
+    let offer =
+        |titles: &str| Value::from_iter(titles.split('|').map(|title| (name(title), json!({ "title": title }))));
+    for title in DISHES.split('|') {
+        let dish = json!({ "title": title, "sizes": offer("Small|Large"), "options": offer(TOPPINGS) });
+        mapping.menu.add_offer(&name(title), &serde_json::from_value(dish).unwrap());
+    }
+    mapping
 }
 
 /// Replaces the value at `pointer` in a platform's example payload, and imports the payload.
 pub fn import_with(platform: &str, pointer: &str, value: Value) -> Result<Import, ImportError> {
     let mut payload = read_file(platform);
     *payload.pointer_mut(pointer).unwrap() = value;
-    let mapping: Mapping = serde_json::from_value(read_file("mappings")[platform].take()).unwrap();
+    let mapping = read_mapping(read_file("mappings")[platform].take());
     import_order(platform.parse().unwrap(), &payload, &mapping)
 }
 

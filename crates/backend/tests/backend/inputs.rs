@@ -1,12 +1,12 @@
 //! Tests the platforms' orders and the areas in tests/golden/inputs, and other forms of them.
 
 use brigade_backend::import::{Intent, Platform, import_order};
-use brigade_protocol::allergens::words::read_note;
+use brigade_protocol::allergens::words::speaks_of_allergy;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use reqwest::Method;
-use serde_json::{Value, from_value, json};
+use serde_json::{Value, json};
 
 use super::import_choices::describe_item;
 use super::support::{Site, both};
@@ -96,7 +96,7 @@ fn group_with_unknown_word_never_adds_topping() {
             "order": { "order_id": 1, "processed": true, "order_time_is_asap": true },
             "order_menus": [{ "name": "Funghi", "quantity": 1, "menu_options": options }],
         });
-        let mapping = from_value(mapping.choose(&mut random).unwrap().clone()).unwrap();
+        let mapping = super::imports::read_mapping(mapping.choose(&mut random).unwrap().clone());
         for (platform, payload) in [
             (Platform::Deliverect, nest_onions(&groups, onions())),
             (Platform::Square, square),
@@ -105,7 +105,7 @@ fn group_with_unknown_word_never_adds_topping() {
             match import_order(platform, &payload, &mapping).map(|import| import.intent) {
                 Err(error) => assert!(error.to_string().contains(&name), "{platform:?}: {error}"),
                 // The kitchen's staff are asked about such an answer.
-                Ok(Intent::Place(order)) if read_note(&order.items[0].note).unread.is_some() => {
+                Ok(Intent::Place(order)) if speaks_of_allergy(&order.items[0].note) => {
                     assert_eq!(order.items[0].options, [])
                 }
                 Ok(Intent::Place(order)) => panic!("{platform:?} has read {groups:?} as {:?}", order.items),

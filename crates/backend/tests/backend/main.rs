@@ -13,6 +13,7 @@ mod health;
 mod hosted;
 mod import_answers;
 mod import_choices;
+mod import_names;
 mod imports;
 mod inputs;
 mod isolation;

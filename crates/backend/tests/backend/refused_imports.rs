@@ -44,7 +44,7 @@ both! {
         assert_eq!(problem["status_update"]["body"]["status"], 120);
         assert_eq!(api.read(&api.client, &export).await.1, problem["status_update"]);
         assert_eq!(api.read(&api.add_client("t2", "other").await, &export).await.0, 404);
-        assert!(column(&api.get("/v1/escalations").await, "detail")[0].as_str().unwrap().contains("pz-1"));
+        assert!(column(&api.get("/v1/escalations").await, "detail")[0].as_str().unwrap().contains("PZ-1"));
         assert_eq!(api.post(&retry, &json!({})).await.0, 422);
         assert_eq!(list_kept(api).await, ["deliverect/a"]);
 

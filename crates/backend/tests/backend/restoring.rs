@@ -105,6 +105,24 @@ scenes! {
         assert_eq!(scene.api().get(ORDER).await["allergy"]["avoid"], json!(["nuts"]));
     }
 
+    async fn only_order_from_backup_is_assigned_as_restored(scene) {
+        scene.order_from("k1", "old").await;
+        scene.back_up().await;
+        scene.order_from("k2", "lost").await;
+        scene.two.turn(0).await;
+        scene.restore().await;
+        scene.api().ahead_ms.fetch_add(100_000, std::sync::atomic::Ordering::Relaxed);
+        let mut assigned = Vec::new();
+        while assigned.is_empty() {
+            scene.two.turn(0).await;
+            assigned = scene.one.turn(0).await.assignments;
+        }
+        scene.check_in().await;
+        scene.order_from("k1", "new").await;
+        assigned.extend(scene.one.turn(0).await.assignments);
+        assert_eq!(Vec::from_iter(assigned.iter().map(|own| (own.order.as_str(), own.is_restored))), [("old", true), ("new", false)]);
+    }
+
     async fn lost_allergy_joins_one_that_is_added_before_recall(scene) {
         declare(&mut scene.one, &["milk"]).await;
         scene.order_from("k1", "o1").await;

@@ -54,9 +54,12 @@ both! {
 
         assert_eq!(api.post("/v1/rollouts/r1/rollback", &json!({})).await.1["state"], "rolled_back");
         for line in [&mut pilot, &mut other] {
-            let Configuration { recipes, settings, restore_settings, .. } = receive(line).await.unwrap();
+            let Configuration { recipes, settings, restore_settings, rolled_back_recipes, .. } = receive(line).await.unwrap();
+            assert_eq!(rolled_back_recipes, [id("calzone")]);
             assert_eq!(json!([recipes, settings, restore_settings]), json!([{ "calzone": recipe(150_000) }, {}, ["promise_ms"]]));
         }
+        api.put("/v1/rollouts/r3", &json!({ "recipes": { "calzone": recipe(170_000) } })).await;
+        assert_eq!(receive(&mut other).await.unwrap().rolled_back_recipes, []);
     }
 
     async fn scheduled_steps_happen_by_themselves_but_not_after_a_rejection(site: Site) {

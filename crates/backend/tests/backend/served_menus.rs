@@ -43,7 +43,7 @@ both! {
         let retyped = merge(recipe(150_000), &json!({ "title": "Satay", "allergens": ["gluten"] }));
         let expected = [
             "Satay (k1, k2): the allergen peanuts is no longer declared.",
-            "Satay (k1): the holding limit is removed.",
+            "Satay (k1): the holding limit becomes longer.",
             "Satay (k2): the kitchen has not sent its times and limits. They are replaced, and its holding limit may go.",
             "Satay (k1, k2): the topping Sauce is no longer offered.",
             "Satay (k1): the kitchen's own value 30 s becomes 2.5 min (bake_ms).",
@@ -56,7 +56,8 @@ both! {
         api.post("/v1/rollouts/r1/rollback", &json!({})).await;
         let own = api.put("/v1/kitchens/k2/configuration", &change).await.1;
         assert_eq!(list_texts(&own["warnings"])[0], "Satay (k2): the allergen peanuts is no longer declared.");
-        assert_eq!(list_texts(&api.put("/v1/configuration", &change).await.1["warnings"])[0], expected[0]);
+        let for_all = api.put("/v1/configuration", &change).await.1;
+        assert_eq!(list_texts(&for_all["warnings"])[0], "Satay (k1): the allergen peanuts is no longer declared.");
     }
 
     async fn price_change_from_kitchens_menu_loses_nothing(site: Site) {
@@ -75,12 +76,12 @@ both! {
         assert_eq!(status, 404, "{outdated}");
     }
 
-    async fn change_of_another_dish_names_allergen_that_staff_have_added(site: Site) {
+    async fn change_of_another_dish_spares_allergen_that_staff_have_added(site: Site) {
         let api = &site.first;
         api.put("/v1/configuration", &json!({ "recipes": { "satay": satay() } })).await;
         let _line = serve(api, "k1", merge(satay(), &json!({ "allergens": ["gluten", "peanuts", "sesame"] })), false).await;
         let (_, preview) = api.post("/v1/rollout-previews", &json!({ "settings": { "promise_ms": 1_500_000 } })).await;
-        assert_eq!(list_texts(&preview["warnings"]), ["Satay (k1): the allergen sesame is no longer declared."]);
+        assert_eq!(list_texts(&preview["warnings"]), [""; 0]);
     }
 
     async fn release_and_rollback_are_compared_with_their_own_kitchens(site: Site) {
@@ -92,7 +93,7 @@ both! {
         let (_, started) = api.put("/v1/rollouts/r1", &json!({ "recipes": { "satay": with_fish }, "group": "k1" })).await;
         assert_eq!(list_texts(&started["warnings"]), [""; 0]);
         let previews = api.get("/v1/rollouts/r1/previews").await;
-        assert_eq!(list_texts(&previews["release"]), ["Satay (k2): the allergen peanuts is no longer declared."]);
+        assert_eq!(list_texts(&previews["release"]), [""; 0], "k2 keeps its own peanuts");
         assert_eq!(list_texts(&previews["rollback"]), ["Satay (k1): the allergen fish is no longer declared."]);
         assert_eq!(api.post("/v1/rollouts/r1/rollback", &json!({})).await.1["warnings"], previews["rollback"]);
     }

@@ -1,7 +1,9 @@
 //! Turns an incident into a single instruction for kitchen staff. The text uses dish names instead of IDs, and avoids API terms.
 
+use std::collections::BTreeSet;
+
 use brigade_kitchen::incident::{Question, Subject};
-use brigade_kitchen::menu::{Declaration, RemovedAllergen};
+use brigade_kitchen::menu::{Declaration, KeptPrecaution, Loosening, RemovedAllergen};
 use brigade_kitchen::{DeviceId, Kitchen, Millis, Misfit, OrderId, PizzaId, Place, Stranded, Uncontrolled};
 use brigade_web::Message;
 
@@ -60,6 +62,7 @@ pub(super) fn describe_subject(question: &Question, kitchen: &Kitchen) -> Messag
     match question {
         Question::WhereIsPizza { pizza } => about("question.where_is_pizza", pizza),
         Question::JudgePizza { pizza, .. } => about("question.judge_pizza", pizza),
+        Question::BakeUnconfirmed { pizza, .. } => about("question.bake_unconfirmed", pizza),
         Question::ItemFails { pizza, .. } => about("question.item_fails", pizza),
         Question::RemoveFromCounter { pizza } => about("question.remove_from_counter", pizza),
         Question::RemoveFromOven { pizza, place } => {
@@ -94,6 +97,8 @@ pub(super) fn describe_subject(question: &Question, kitchen: &Kitchen) -> Messag
             Message::new(key).with("device", robot).with("place", name(place))
         }
         Question::ColdOven { device } => Message::new("question.cold_oven").with("device", device),
+        Question::NoTemperature { device } => Message::new("question.no_temperature").with("device", device),
+        Question::PrecautionKept(kept) => describe_kept(kept, kitchen),
         Question::OrderOverdue { order } => Message::new("question.order_overdue").with("order", name_open(order)),
         Question::HoldingLimit { order, pizzas } => {
             let number = recall_subject(question, kitchen).and_then(|subject| find_number(&subject));
@@ -138,16 +143,32 @@ pub(super) fn describe_subject(question: &Question, kitchen: &Kitchen) -> Messag
 }
 
 fn describe_removal(removed: &RemovedAllergen, kitchen: &Kitchen) -> Message {
+    Message::new("question.allergen_removed")
+        .with("dishes", name_declarations(&removed.from, removed.more, kitchen))
+        .with("allergen", &removed.allergen)
+        .with("actor", &removed.actor)
+}
+
+fn describe_kept(kept: &KeptPrecaution, kitchen: &Kitchen) -> Message {
+    match &kept.wanted {
+        Loosening::Allergen(allergen) => Message::new("question.allergen_kept").with("allergen", allergen),
+        Loosening::HoldingLimit { ms } => Message::new("question.holding_kept").with("minutes", ms.div_ceil(60_000)),
+        Loosening::Temperature { min_c, max_c } => {
+            Message::new("question.temperature_kept").with("min", min_c).with("max", max_c)
+        }
+    }
+    .with("dishes", name_declarations(&kept.by, kept.more, kitchen))
+    .with("actor", &kept.actor)
+}
+
+fn name_declarations(lists: &BTreeSet<Declaration>, more: usize, kitchen: &Kitchen) -> String {
     let name = |list: &Declaration| {
         let dish = name_recipe(&list.recipe, kitchen);
         let option = list.option.as_ref().map(|id| name_option(&list.recipe.clone().into(), id, kitchen));
         option.map(|option| format!("{dish} + {option}")).unwrap_or(dish)
     };
-    let more = if removed.more > 0 { format!(" (+{})", removed.more) } else { String::new() };
-    Message::new("question.allergen_removed")
-        .with("dishes", join(removed.from.iter().map(name)) + &more)
-        .with("allergen", &removed.allergen)
-        .with("actor", &removed.actor)
+    let more = if more > 0 { format!(" (+{more})") } else { String::new() };
+    join(lists.iter().map(name)) + &more
 }
 
 /// Returns the number of devices with a duplicate name. A copied configuration duplicates many at once, and naming only one would mislead.

@@ -54,6 +54,7 @@ const KITCHEN: &[File] = brigade_web::assets![
     "page/shift/age.js",
     "page/shift/controls.js",
     "page/shift/find.js",
+    "page/shift/hand-out.js",
     "page/shift/order.js",
     "page/shift/questions.js",
     "page/shift/rescue.js",

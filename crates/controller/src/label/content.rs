@@ -5,17 +5,26 @@ use brigade_api::languages::Translation;
 use brigade_kitchen::dish::Allergens;
 use brigade_kitchen::handover::Handover;
 use brigade_kitchen::orders::allergies::JudgedItem;
-use brigade_kitchen::{Kitchen, Order, Pizza};
+use brigade_kitchen::orders::doubts::Doubt;
+use brigade_kitchen::{Kitchen, Millis, Order, Pizza};
 
 use super::Label;
 use crate::names::{name_order, name_recipe, translate_extras};
 
 /// Returns None if the pizza has left its order.
-pub(crate) fn build_label(kitchen: &Kitchen, language: &Translation, order: &Order, pizza: &Pizza) -> Option<Label> {
+pub(crate) fn build_label(
+    kitchen: &Kitchen,
+    language: &Translation,
+    order: &Order,
+    pizza: &Pizza,
+    now: Millis,
+) -> Option<Label> {
     let (item, ticket) = (pizza.item(), order.ticket.clone());
     let position = order.pizzas.iter().position(|id| *id == pizza.id)?;
     let JudgedItem { statement, avoided, conflicts, .. } = kitchen.judge_pizza(order, pizza)?;
     let name_all = |tags: &Allergens| tags.iter().map(ToString::to_string).collect();
+    let is_unnamed =
+        |doubt: &Doubt| !matches!(doubt, Doubt::AllergyConflict(_) | Doubt::AllergyUnread | Doubt::NoteUnread);
     Some(Label {
         number: name_order(order),
         guest_name: ticket.guest_name,
@@ -36,6 +45,7 @@ pub(crate) fn build_label(kitchen: &Kitchen, language: &Translation, order: &Ord
         avoided_by_others: name_all(&(&order.allergy.avoid - &avoided)),
         conflicts: name_all(&conflicts.into_iter().map(|conflict| conflict.allergen).collect()),
         needs_reading: order.allergy.needs_reading(),
+        is_doubted: kitchen.list_doubts(order, [pizza], now).iter().any(is_unnamed),
         code: format!("{}/{}", order.id, pizza.id),
     })
 }

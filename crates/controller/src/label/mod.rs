@@ -17,7 +17,7 @@ use brigade_kitchen::allergens::{AllergenDetails, Statement};
 
 pub use bitmap::Bitmap;
 pub(crate) use content::build_label;
-pub(crate) use printer::Printer;
+pub(crate) use printer::{PRINT_TIME, Printer, Status};
 pub use stock::Stock;
 use text::Pen;
 
@@ -54,8 +54,10 @@ pub struct Label {
     pub conflicts: Vec<String>,
     /// Allergens that only other guests of the order avoid.
     pub avoided_by_others: Vec<String>,
-    /// True if a note has words about an allergy that were not understood.
+    /// True if a note may be about an allergy.
     pub needs_reading: bool,
+    /// True if the order has a doubt that the label does not name otherwise.
+    pub is_doubted: bool,
     /// Content of the QR code. If it is too long to encode, the QR code is omitted.
     pub code: String,
 }
@@ -92,6 +94,9 @@ impl Label {
         pen.write_plain(&self.position, heading.min(2));
         (pen.top, pen.width) = (pen.top.max(code_size), stock.width - 2 * margin);
         pen.draw_rule();
+        if self.is_doubted {
+            pen.write_bold(&Message::new("label.doubt").say_in(language), heading);
+        }
         self.write_allergy(&mut pen, [heading, detail], language);
         pen.write_bold(&self.dish, heading);
         pen.write_plain(&self.extras, detail);

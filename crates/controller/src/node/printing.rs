@@ -12,12 +12,15 @@ use brigade_kitchen::{ArchivedOrder, Command, Epoch, Kitchen, Order, Pizza, Pizz
 use brigade_replica::RaftNode;
 
 use crate::archive::read_closed_order;
-use crate::label::{Label, Printer, Stock, build_label};
+use crate::label::{Label, PRINT_TIME, Printer, Status, Stock, build_label};
 use crate::site::SiteConfig;
 
 const POLL: Duration = Duration::from_millis(100);
 /// Interval at which an idle printer is asked for its state.
 const CHECK_EVERY: Duration = Duration::from_secs(5);
+const STATUS_POLL: Duration = Duration::from_millis(200);
+/// A label that the printer does not confirm gets one copy. More would block the queue, and could end up on other boxes.
+const TRIES_MAX: u32 = 2;
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 /// A node that was frozen for longer after recording its try may have a successor, whose copy must be the last label.
 const SEND_WITHIN: Duration = Duration::from_millis(500);
@@ -54,31 +57,77 @@ impl Job<'_> {
     /// Prints the label, or only checks the printer if there is none.
     async fn serve(&self, waiting: Option<WaitingLabel>) -> Result<()> {
         let zpl = match &waiting {
+            Some(waiting) if waiting.tries >= TRIES_MAX => {
+                warn!(
+                    "The label printer at {} has confirmed neither the label of {} nor its copy",
+                    self.address, waiting.pizza
+                );
+                return self.record(PrintStep::End(waiting.pizza)).await;
+            }
             Some(waiting) => match self.draw(waiting).await? {
                 Some(zpl) => zpl,
                 None => return self.record(PrintStep::End(waiting.pizza)).await,
             },
             None => String::new(),
         };
-        let mut printer = self.judge(Printer::connect(&self.address).await).await?;
+        let mut printer = Printer::new(&self.address);
+        self.await_room(&mut printer, waiting.is_some()).await?;
         let Some(waiting) = waiting else { return Ok(()) };
+        self.judge_failure(printer.connect().await).await?;
         let (pizza, began) = (waiting.pizza, Instant::now());
         self.record(PrintStep::Begin(waiting)).await?;
         if began.elapsed() > SEND_WITHIN {
             self.node.read_barrier().await?;
         }
         ensure!(self.node.is_leading(), "another node leads");
-        self.judge(printer.print(&zpl).await).await?;
+        self.judge_failure(printer.send(&zpl).await).await?;
+        self.await_printed(&mut printer).await?;
         self.record(PrintStep::End(pizza)).await
+    }
+
+    /// Returns once the printer can print a whole label at once. A peeled label is in the way only if another one is to follow.
+    async fn await_room(&self, printer: &mut Printer, has_label: bool) -> Result<()> {
+        let began = Instant::now();
+        loop {
+            let status = self.judge_failure(printer.check().await).await?;
+            let is_occupied = status.is_busy || (status.offers_label && has_label);
+            let too_short = status.is_too_short_for(self.find_stock()).then_some(PrinterFault::ShortLabel);
+            match status.fault.or(too_short).or_else(|| name_delay(status, began).filter(|_| is_occupied)) {
+                None if is_occupied => sleep(STATUS_POLL).await,
+                Some(fault) => return self.judge_failure(Err(fault)).await,
+                None => return self.record_fault(None).await,
+            }
+        }
+    }
+
+    /// Returns once the label has left the printer's memory. It stays there through a fault, so it is not sent again while the printer answers.
+    async fn await_printed(&self, printer: &mut Printer) -> Result<()> {
+        let began = Instant::now();
+        loop {
+            let status = self.judge_failure(printer.read_status(PRINT_TIME).await).await?;
+            if !status.is_busy {
+                return Ok(());
+            }
+            self.record_fault(status.fault.or_else(|| name_delay(status, began))).await?;
+            let is_own =
+                |kitchen: &Kitchen| kitchen.epoch() == self.epoch && kitchen.settings().label_printer == self.address;
+            ensure!(self.node.with_kitchen(is_own), "the leader or the printer has changed");
+            sleep(STATUS_POLL).await;
+        }
+    }
+
+    fn find_stock(&self) -> Stock {
+        Stock::new(self.site.label_size.as_deref(), self.site.label_dpi).unwrap_or_default()
     }
 
     /// Returns None if the box needs no label any more.
     async fn draw(&self, waiting: &WaitingLabel) -> Result<Option<String>> {
         let language = self.site.find_translation();
+        let now = self.node.now();
         let build = |kitchen: &Kitchen, order: &Order, pizza: Option<&Pizza>| {
-            let has_left = order.collected.is_some_and(|(at, _)| self.node.now() > at + UNDO_MS);
+            let has_left = order.collected.is_some_and(|(at, _)| now > at + UNDO_MS);
             let is_wanted = order.awaits_hand_out() || (order.collected.is_some() && !has_left);
-            build_label(kitchen, &language, order, pizza.filter(|it| is_wanted && it.state == PizzaState::Packed)?)
+            build_label(kitchen, &language, order, pizza.filter(|it| is_wanted && it.state == PizzaState::Packed)?, now)
         };
         let open = self.node.with_kitchen(|kitchen| {
             kitchen.order(&waiting.order).map(|order| build(kitchen, order, kitchen.pizza(waiting.pizza)))
@@ -91,21 +140,31 @@ impl Job<'_> {
             }),
         };
         let Some(label) = label.map(|label| Label { is_copy: waiting.tries > 0, ..label }) else { return Ok(None) };
-        let stock = Stock::new(self.site.label_size.as_deref(), self.site.label_dpi).unwrap_or_default();
+        let stock = self.find_stock();
         Ok(Some(tokio::task::spawn_blocking(move || label.draw_in(stock, &language).encode_zpl()).await?))
     }
 
-    /// Records a change in the printer's state, and passes the result on.
-    async fn judge<T>(&self, result: Result<T, PrinterFault>) -> Result<T> {
-        let fault = result.as_ref().err().copied();
-        if self.node.with_kitchen(|kitchen| kitchen.print_queue().is_some_and(|queue| queue.fault != fault)) {
-            match fault {
-                Some(fault) => warn!("The label printer at {} does not print: {fault:?}", self.address),
-                None => info!("The label printer at {} is ready", self.address),
-            }
-            self.record(PrintStep::Judge(fault)).await?;
+    /// Records a failure as the printer's state, and passes the result on.
+    async fn judge_failure<T>(&self, result: Result<T, PrinterFault>) -> Result<T> {
+        if let Err(fault) = result {
+            self.record_fault(Some(fault)).await?;
         }
         result.ok().context("the printer has a fault")
+    }
+
+    async fn record_fault(&self, fault: Option<PrinterFault>) -> Result<()> {
+        let (known, rules) =
+            self.node.with_kitchen(|kitchen| (kitchen.print_queue().map(|queue| queue.fault), kitchen.rules()));
+        let is_storable = Command::RecordPrinting(PrintStep::Judge(fault)).since() <= rules;
+        let stored = if is_storable { fault } else { Some(PrinterFault::Stuck) };
+        if known.is_none_or(|known| known == stored) {
+            return Ok(());
+        }
+        match fault {
+            Some(fault) => warn!("The label printer at {} does not print: {fault:?}", self.address),
+            None => info!("The label printer at {} is ready", self.address),
+        }
+        self.record(PrintStep::Judge(stored)).await
     }
 
     async fn record(&self, step: PrintStep) -> Result<()> {
@@ -113,4 +172,10 @@ impl Job<'_> {
         ensure!(reply == Reply::Done, "the queue or the leader has changed");
         Ok(())
     }
+}
+
+/// Returns the fault of a printer that has been occupied for too long.
+fn name_delay(status: Status, since: Instant) -> Option<PrinterFault> {
+    let fault = if status.offers_label { PrinterFault::LabelWaits } else { PrinterFault::Stuck };
+    (since.elapsed() > PRINT_TIME).then_some(fault)
 }

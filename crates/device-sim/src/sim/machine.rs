@@ -22,6 +22,8 @@ use brigade_protocol::{
 const SENSE_MS: Millis = 20;
 /// Temperature of a cold oven, in degrees Celsius.
 const ROOM_C: i32 = 21;
+/// Temperature of an oven that is hot again.
+const HOT_C: i32 = 320;
 /// Maximum number of entries in `Machine::epochs`.
 const EPOCHS_MAX: usize = 1_024;
 
@@ -51,6 +53,8 @@ pub struct Machine {
     sensors: Sensors,
     events: Vec<DeviceEvent>,
     is_held: bool,
+    /// True once an oven has been cold. It then keeps reporting its temperature, because the kitchen would miss it.
+    has_thermometer: bool,
     polled_at: Millis,
     /// When the latest lease arrived.
     answered_at: Option<Millis>,
@@ -92,6 +96,7 @@ impl Machine {
             sensors,
             events,
             is_held: false,
+            has_thermometer: false,
             polled_at: 0,
             answered_at: None,
             epochs,
@@ -322,7 +327,10 @@ impl Device for Machine {
         let holds = sensed.into_iter().map(|lane| Hold { lane, pizza: self.known.get(&lane).cloned() }).collect();
         let faults = self.options.knobs.get();
         let condition = (self.options.facts.conveyor.is_some() && stops_belt(&faults)).then_some(Condition::Stopped);
-        let telem = faults.cold.then(|| [("ActualTemperature".to_owned(), ROOM_C.into())].into_iter().collect());
+        self.has_thermometer |= faults.cold;
+        let celsius = if faults.cold { ROOM_C } else { HOT_C };
+        let telem =
+            self.has_thermometer.then(|| [("ActualTemperature".to_owned(), celsius.into())].into_iter().collect());
         let read_position =
             || [(ARM_CLEAR.to_owned(), self.world.locate_arm(&self.name).is_none().into())].into_iter().collect();
         let says_clear = self.options.knobs.senses_position() && self.world.locate_arm(&self.name).is_none();

@@ -84,6 +84,9 @@ pub struct AssignedOrder {
     /// The destination, and the guest's phone number. Since rules version 11.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub handover: crate::handover::Handover,
+    /// True if the backend took the order from a backup of its database. Since rules version 12.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub is_restored: bool,
 }
 
 /// The kitchen's view of the main backend.
@@ -98,6 +101,16 @@ pub struct BackendStanding {
     pub logged: u64,
     /// Backend configuration version currently in effect.
     pub configuration: ConfigurationVersion,
+    /// True from the switch to rules version 12 until the backend has sent its recipes again (`following::Occasion::Baseline`).
+    #[serde(skip_serializing_if = "crate::is_zero")]
+    pub needs_baseline: bool,
     /// Number of outcomes dropped because the feed was full. Only escalations and kitchen status changes are ever dropped.
     pub dropped: u64,
+}
+
+impl BackendStanding {
+    /// Returns the configuration version that the kitchen reports. The backend sends a configuration only if it has a higher one.
+    pub fn find_asked_version(&self) -> u64 {
+        self.configuration.version.saturating_sub(self.needs_baseline.into())
+    }
 }

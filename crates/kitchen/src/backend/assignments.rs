@@ -99,6 +99,9 @@ pub(crate) fn take_assignment(
         Ok(()) => {
             orders::add_order(kitchen, &new, Some(Assignment::new(assigned.assignment)), None);
             kitchen.orders.keep_receipt(&new.id, &assigned.receipt);
+            if assigned.is_restored {
+                kitchen.orders.note_restored(&new.id);
+            }
             orders::allergies::follow_notes(kitchen, &new.id, archive);
             orders::note_late_arrival(kitchen, &new.id, late_ms);
             Ok(Reply::Placed { number: kitchen.index(), created: true })

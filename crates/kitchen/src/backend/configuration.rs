@@ -53,6 +53,12 @@ pub fn read_recipe(id: &str, body: &Value) -> Result<Recipe, Fault> {
     let mut fields = body.as_object().ok_or_else(|| Fault::new("", "a recipe must be a JSON object"))?.clone();
     fields.insert("id".to_owned(), id.into());
     fields.remove("version");
+    if fields.contains_key("remove_precautions") {
+        return Err(Fault::new(
+            "remove_precautions",
+            "only a request to the kitchen itself can name these: leave them out",
+        ));
+    }
     // The API shows a null for a topping about which nothing is stated.
     let toppings = fields.get_mut("option_free_of").and_then(Value::as_object_mut);
     toppings.into_iter().for_each(|all| all.retain(|_, free_of| !free_of.is_null()));

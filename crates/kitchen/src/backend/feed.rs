@@ -128,7 +128,14 @@ impl Feed {
         standing.logged = standing.logged.max(answer.logged.unwrap_or(0));
         if let Some(followed) = answer.configuration.as_ref().filter(|f| f.version >= standing.configuration.version) {
             standing.configuration = followed.clone();
+            standing.needs_baseline = false;
         }
+    }
+
+    /// Asks the backend for the recipes that the kitchen has applied. After a refusal, it is unknown which those are.
+    pub(crate) fn request_baseline(&mut self) {
+        let applied = &self.standing.configuration;
+        self.standing.needs_baseline = applied.version > 0 && applied.refused.is_none();
     }
 
     /// Ends the assignment lease at `now`, unless it has already ended.

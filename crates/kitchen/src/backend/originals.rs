@@ -4,6 +4,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use super::following::undo_following;
 use crate::message::{Denial, Violation};
 use crate::table::{Table, owns_rows};
 use crate::{Kitchen, MenuChange, Recipe, RecipeId, Reply, Settings, menu};
@@ -58,7 +59,7 @@ impl OriginalsChange {
 pub(crate) fn change_originals(kitchen: &mut Kitchen, change: &OriginalsChange) -> Result<Reply, Denial> {
     match change {
         OriginalsChange::Keep(parts) => parts.iter().for_each(|part| keep_original(kitchen, part)),
-        OriginalsChange::Forget(parts) => parts.iter().for_each(|part| drop(kitchen.originals.rows.remove(part))),
+        OriginalsChange::Forget(parts) => parts.iter().for_each(|part| forget_original(kitchen, part)),
         OriginalsChange::Restore(part) => return restore_original(kitchen, part),
     }
     Ok(Reply::Done)
@@ -77,7 +78,9 @@ fn keep_original(kitchen: &mut Kitchen, part: &Part) {
 
 fn restore_original(kitchen: &mut Kitchen, part: &Part) -> Result<Reply, Denial> {
     match (part, kitchen.originals.get(part).cloned()) {
-        (_, Some(Original::Recipe(Some(recipe)))) => menu::put_recipe(kitchen, &recipe)?,
+        (_, Some(Original::Recipe(Some(recipe)))) => {
+            menu::put_or_remove_recipe(kitchen, &undo_following(kitchen, &recipe))?
+        }
         (Part::Recipe(id), Some(_)) if kitchen.recipe(id).is_some() => {
             menu::change_menu(kitchen, &MenuChange::RemoveRecipe { recipe: id.clone() })?
         }
@@ -85,8 +88,15 @@ fn restore_original(kitchen: &mut Kitchen, part: &Part) -> Result<Reply, Denial>
         (_, Some(_)) => Reply::Done,
         (_, None) => return Ok(Reply::Unchanged),
     };
-    kitchen.originals.rows.remove(part);
+    forget_original(kitchen, part);
     Ok(Reply::Done)
+}
+
+fn forget_original(kitchen: &mut Kitchen, part: &Part) {
+    kitchen.originals.rows.remove(part);
+    if let Part::Recipe(id) = part {
+        kitchen.followed.forget(id);
+    }
 }
 
 fn restore_setting(kitchen: &mut Kitchen, name: &str, json: Option<&str>) -> Result<Reply, Denial> {

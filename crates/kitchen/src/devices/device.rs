@@ -284,6 +284,9 @@ pub struct Device {
     /// Kitchen time since which an oven has been too cold for every recipe. Since rules version 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub preheating_since: Option<Millis>,
+    /// Kitchen time since which an oven that had a temperature has reported none. Since rules version 12.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unmeasured_since: Option<Millis>,
     /// The device's own words about its last failed task, until it completes a step of a pizza. Since rules version 10.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub complaint: String,
@@ -340,6 +343,7 @@ impl Device {
             hoppers: BTreeMap::new(),
             chamber_c: None,
             preheating_since: None,
+            unmeasured_since: None,
             complaint: String::new(),
             cleaning: None,
             rows_free_at: BTreeMap::new(),
@@ -357,6 +361,7 @@ impl Device {
             && self.boot.is_some()
             && self.quarantine.is_none()
             && self.preheating_since.is_none()
+            && self.unmeasured_since.is_none()
             && self.cleaning_phase() != super::cleaning::Phase::Drained
             && !self.held
             && !self.estop
@@ -428,6 +433,8 @@ impl Device {
             "SUSPENDED"
         } else if self.standing == Standing::Draining || self.cleaning_phase() == super::cleaning::Phase::Drained {
             "DRAINING"
+        } else if self.unmeasured_since.is_some() {
+            "SUSPENDED"
         } else if self.preheating_since.is_some() {
             "PREHEATING"
         } else if self.lanes.values().any(|l| !l.is_free()) {

@@ -49,6 +49,7 @@ pub(crate) use ovens::temperature::{
     find_chamber_dc, find_temperature_fault, is_in_cold_oven, is_temperature_news, restart_preheating,
     review_temperatures,
 };
+pub(crate) use ovens::thermometer::{is_heat_unknown, review_thermometers, waive_thermometer};
 pub(crate) use paths::{find_available_paths, find_paths, has_layout};
 pub(crate) use pauses::{Pauses, forget_pauses};
 pub(crate) use reports::{record_facts, record_report, resume_found_pizza};

@@ -4,7 +4,7 @@
 use super::contents::recall;
 use super::directives;
 use super::health::{control, discipline, liveness, twins};
-use super::ovens::belt;
+use super::ovens::{belt, thermometer};
 use crate::command::{Life, Reply};
 use crate::device::{Device, Facts, Position, Standing};
 use crate::event::Event;
@@ -149,7 +149,7 @@ fn record_condition(kitchen: &mut Kitchen, id: &DeviceId, report: &Report) {
     device.fence = report.fence;
     device.errors.clone_from(&report.errors);
     device.hoppers.clone_from(&report.hoppers);
-    device.chamber_c = report.chamber_c.filter(|_| device.facts.can(crate::Action::Bake));
+    device.chamber_c = device.chamber_c.filter(|_| device.facts.can(crate::Action::Bake));
     device.life = Life::Live;
     if device.position != Position::Overruled {
         device.position = Position::Unstated;
@@ -160,6 +160,7 @@ fn record_condition(kitchen: &mut Kitchen, id: &DeviceId, report: &Report) {
     for (lane, content) in &report.holds {
         device.lanes.entry(*lane).or_default().content = Some(*content);
     }
+    thermometer::record_temperature(kitchen, id, report.chamber_c);
     kitchen.sensors.note_report(id);
     if !was_live {
         discipline::announce_change(kitchen, id, DeviceReason::HeartbeatsResumed);

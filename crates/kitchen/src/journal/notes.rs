@@ -143,7 +143,9 @@ impl Question {
     /// Returns the order and the pizza that the question names.
     pub fn find_concern(&self) -> (Option<&OrderId>, Option<PizzaId>) {
         match self {
-            Self::ItemFails { order, pizza, .. } => (Some(order), Some(*pizza)),
+            Self::ItemFails { order, pizza, .. } | Self::BakeUnconfirmed { order, pizza } => {
+                (Some(order), Some(*pizza))
+            }
             Self::OrderOverdue { order }
             | Self::HoldingLimit { order, .. }
             | Self::AllergyConflict { order, .. }
@@ -165,6 +167,8 @@ impl Question {
             | Self::Refill(_)
             | Self::RobotInTheWay { .. }
             | Self::ColdOven { .. }
+            | Self::NoTemperature { .. }
+            | Self::PrecautionKept(_)
             | Self::NoOven(_)
             | Self::Cleaning { .. }
             | Self::AllergenRemoved(_)

@@ -69,6 +69,7 @@ pub(crate) fn check_epoch(kitchen: &Kitchen, entry: &Entry) -> Result<(), Denial
         | Command::NoteAuditSent { .. }
         | Command::ChangeWebhook(_)
         | Command::ChangeEnrolment(_)
+        | Command::FollowRecipe(_)
         | Command::NoteAct { .. }
         | Command::TakeCharge { .. } => false,
     };
@@ -110,6 +111,13 @@ pub(crate) fn raise_rules(kitchen: &mut Kitchen, to: Rules) -> Reply {
         for recipe in kitchen.recipes.keys().cloned().collect::<Vec<_>>() {
             orders::update_contents(kitchen, &recipe);
         }
+    }
+    if !from.follows_recipes() && to.follows_recipes() {
+        kitchen.feed.request_baseline();
+    }
+    // A backup from before this version was restored without a mark on its orders.
+    if !from.settles_doubts() && kitchen.has_restored_menu() {
+        orders::doubts::doubt_restored_orders(kitchen);
     }
     // Older rules did not count outages, and the oldest did not even record them. Assume that one has just ended.
     if !from.counts_outages() && to.counts_outages() && !kitchen.orders.is_empty() {

@@ -4,6 +4,7 @@
 
 pub(crate) mod allergies;
 pub(crate) mod food;
+pub(crate) mod notes;
 pub(crate) mod outages;
 pub(crate) mod scheduler;
 pub(crate) mod sentences;

@@ -1,6 +1,6 @@
 //! Tells staff when a dish no longer declares an allergen, and records who removed it. Since rules version 9.
 //!
-//! Every change of a recipe passes `store_recipe`, so no editor, import, rollout or rollback can avoid this check.
+//! `keeping` decides which removals take place.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,13 +12,13 @@ use crate::message::Ending;
 use crate::{Archive, Entry, Kitchen, Question, Recipe, RecipeId, people};
 
 /// Maximum number of declarations that one incident names, so that its row and its event stay small.
-const NAMED_MAX: usize = 20;
+pub(super) const NAMED_MAX: usize = 20;
 /// Maximum number of allergens that get their own incident and audit record in one entry. The law knows 14.
 const ALLERGENS_MAX: usize = 48;
 /// Maximum length of the list of dishes in an audit record.
 const DETAIL_CHARS_MAX: usize = 8_000;
 /// Stands for the caller of an entry that has none.
-const UNKNOWN_ACTOR: &str = "(unknown)";
+pub(super) const UNKNOWN_ACTOR: &str = "(unknown)";
 
 /// A list of allergens: that of a dish, or of one of its toppings.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -60,7 +60,7 @@ impl Declaration {
     }
 }
 
-fn list_ids(lists: &BTreeSet<Declaration>) -> String {
+pub(super) fn list_ids(lists: &BTreeSet<Declaration>) -> String {
     let name = |Declaration { recipe, option }: &Declaration| {
         option.as_ref().map_or_else(|| recipe.to_string(), |option| format!("{recipe}/{option}"))
     };
@@ -93,7 +93,10 @@ pub(crate) fn report_removed_allergens(kitchen: &mut Kitchen, entry: &Entry, arc
     for (allergen, from) in removals.into_iter().take(ALLERGENS_MAX) {
         let detail = format!("{:.DETAIL_CHARS_MAX$}", list_ids(&from));
         people::record_removed_allergen(kitchen, entry, &caller, (&allergen, detail), archive);
-        ask_staff(kitchen, RemovedAllergen { allergen, from, more: 0, actor: caller.actor.clone() });
+        // Staff know of a removal that they have just decided.
+        if !matches!(entry.command, crate::Command::DecideIncident { .. }) {
+            ask_staff(kitchen, RemovedAllergen { allergen, from, more: 0, actor: caller.actor.clone() });
+        }
     }
 }
 

@@ -26,6 +26,9 @@ pub struct Details {
 impl Recipe {
     /// Returns the oldest rules version that supports this recipe.
     pub fn since(&self) -> Rules {
+        if !self.remove_precautions.is_empty() {
+            return Rules::KEPT_PRECAUTIONS;
+        }
         if self.has_coverage() {
             return Rules::STATED_ALLERGENS;
         }

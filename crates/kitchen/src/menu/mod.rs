@@ -11,8 +11,10 @@ mod corrections;
 mod demand;
 mod edits;
 mod invariants;
+mod keeping;
 mod marks;
 mod outlook;
+mod precaution;
 mod prices;
 mod recipes;
 mod refills;
@@ -26,6 +28,7 @@ pub(crate) use allergens::{Removals, ask_about_restored_menu, report_removed_all
 pub(crate) use contents::find_details;
 pub(crate) use corrections::{Corrections, correct_removed_dishes};
 pub(crate) use edits::{Drafts, edit_menu};
+pub(crate) use keeping::{DroppedToppings, NewWishes, Wishes, ask_about_precautions, follow_precaution_decision};
 pub(crate) use outlook::forecast_stock;
 pub(crate) use refills::{list_free_stock, review_stock};
 pub(crate) use stock::{consume_ingredients, find_level, list_preparations, sum_reserved};
@@ -45,9 +48,11 @@ pub use contents::Details;
 pub(crate) use demand::Demand;
 pub use edits::{Count, MenuEdit, MenuPart, PARTS_MAX};
 pub(crate) use invariants::{demand_matches_pizzas, pizzas_match_items, shortages_are_reported};
+pub use keeping::{KeptPrecaution, Loosening};
 pub use marks::Mark;
 pub(crate) use marks::Marks;
 pub use outlook::Outlook;
+pub use precaution::Precaution;
 pub(crate) use recipes::Recipes;
 pub(crate) use refills::Refills;
 pub use refills::{Refill, Urgency};
@@ -196,6 +201,19 @@ pub(crate) fn put_recipe(kitchen: &mut Kitchen, recipe: &Recipe) -> Result<Reply
     Ok(kitchen.report_change(event))
 }
 
+/// Like `put_recipe`, for a recipe that is on the menu or not, as its `is_removed` says.
+pub(crate) fn put_or_remove_recipe(kitchen: &mut Kitchen, recipe: &Recipe) -> Result<Reply, Denial> {
+    if !recipe.is_removed {
+        return put_recipe(kitchen, recipe);
+    }
+    // A dish must be able to leave the menu even if no oven can bake it.
+    recipe.validate()?;
+    contents::check_ordered_kind(kitchen, recipe)?;
+    contents::check_ordered_options(kitchen, recipe)?;
+    let reply = change_menu(kitchen, &MenuChange::RemoveRecipe { recipe: recipe.id.clone() })?;
+    Ok(store_recipe(kitchen, recipe).map_or(reply, |event| kitchen.report_change(Some(event))))
+}
+
 /// Checks that this kitchen can take a recipe now.
 pub(crate) fn check_recipe(kitchen: &Kitchen, recipe: &Recipe) -> Result<(), Denial> {
     recipe.validate()?;
@@ -212,6 +230,7 @@ fn store_recipe(kitchen: &mut Kitchen, recipe: &Recipe) -> Option<Event> {
     if kitchen.rules().knows_allergies() {
         recipe.reconcile_allergens(kitchen.recipes.get(&recipe.id));
     }
+    keeping::keep_precautions(kitchen, recipe);
     orders::allergies::note_recipe(kitchen, recipe);
     corrections::note_corrections(kitchen, recipe);
     allergens::note_removals(kitchen, recipe);

@@ -96,6 +96,9 @@ impl Recipe {
 
     /// Expresses the allergens in the fields that a kitchen with these rules has. The result is never less cautious.
     pub fn fit_allergens_to(&mut self, rules: Rules) {
+        if !rules.keeps_precautions() {
+            self.remove_precautions.clear();
+        }
         if !rules.doubts_unstated() && self.has_coverage() {
             let before = Vec::from_iter(self.list_statements());
             self.free_of = None;

@@ -82,6 +82,22 @@ pub(crate) enum Hint {
     PizzaRemade,
     #[error("pizza {pizza} is past its holding limit, so decide its holding_limit incident")]
     PastHoldingLimit { pizza: PizzaId },
+    #[error(
+        "nothing has confirmed the bake of pizza {pizza}. Wait for its oven, or decide its bake_unconfirmed incident"
+    )]
+    BakeUnconfirmed { pizza: PizzaId },
+    #[error("pizza {pizza} is not for the guest, so decide its remove_from_counter incident")]
+    PizzaRejected { pizza: PizzaId },
+    #[error(
+        "its guest has an allergy, and the menu is from a backup. Check the menu, and decide the menu_restored incident"
+    )]
+    MenuRestored,
+    #[error("it is from a backup, which may lack an allergy. Ask the guest, then hand it out with allergy_asked")]
+    AnyAllergy,
+    #[error(
+        "nobody has read its guest's notes, which may name an allergy. Read its unread_notes, then hand it out with them as read_notes"
+    )]
+    NoteUnread,
     #[error("only a pending device can be adopted; use resume")]
     NotPending,
     #[error("it is busy: drain it first")]

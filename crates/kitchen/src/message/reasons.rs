@@ -53,6 +53,12 @@ pub(crate) enum DeviceReason {
     BlameWithdrawn,
     #[error("it is emptied, because a pizza may have fallen off it")]
     LineInDoubt,
+    #[error("it no longer reports its temperature")]
+    TemperatureMissing,
+    #[error("it reports its temperature again")]
+    TemperatureReported,
+    #[error("staff let it bake without a thermometer")]
+    TemperatureWaived,
     #[error("it is too cold")]
     TooCold,
     #[error("it is no longer preheating")]
@@ -159,4 +165,8 @@ pub(crate) enum Ending {
     RobotSentHome,
     #[error("no conflict is left without a decision")]
     NoConflict,
+    #[error("the oven has confirmed the bake after all")]
+    BakeConfirmed,
+    #[error("the oven reports its temperature again, or is out of service")]
+    TemperatureReported,
 }

@@ -6,6 +6,7 @@ pub mod allergies;
 mod archive;
 mod cooking;
 mod counter;
+pub mod doubts;
 pub mod food_safety;
 mod intake;
 pub mod order;

@@ -196,9 +196,12 @@ pub struct Order {
     /// The destination, and the guest's phone number. Since rules version 11.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub handover: crate::handover::Handover,
-    /// True once the guest has been erased on request. Since rules version 11.
+    /// True once the guest has been erased. Since rules version 11.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub is_erased: bool,
+    /// The notes that a person has read, and whether the guest was asked about allergies. Since rules version 12.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub confirmed: super::doubts::Confirmed,
 }
 
 impl Order {

@@ -339,6 +339,9 @@ pub struct Pizza {
     /// True once the oven has reported holding the pizza after a successful bake. Since rules version 10.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub was_seen_baked: bool,
+    /// True if the oven reported a good bake while its thermometer was silent or showed a cold chamber. Since rules version 12.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub is_heat_unknown: bool,
     /// Deadline for the robot and the oven to agree on the pizza's location, in kitchen time.
     pub transfer_by: Option<Millis>,
     /// Pending inspection, if any.
@@ -385,6 +388,7 @@ impl Pizza {
             burn_at: None,
             left_oven_at: None,
             was_seen_baked: false,
+            is_heat_unknown: false,
             transfer_by: None,
             gate: None,
             judgements: Vec::new(),

@@ -197,6 +197,10 @@ fn describe(command: &Command) -> Option<Description> {
         Command::CollectOrder { order } => plain("collect_order", format!("orders/{order}")),
         Command::ChangeOrder { order, change } => Some(describe_order_change(format!("orders/{order}"), change)),
         Command::PutRecipe { recipe } => plain("put_recipe", format!("recipes/{}", recipe.id)),
+        Command::FollowRecipe(sent) if sent.occasion == crate::backend::following::Occasion::Baseline => None,
+        Command::FollowRecipe(sent) => {
+            plain(if sent.recipe.is_some() { "put_recipe" } else { "remove_recipe" }, format!("recipes/{}", sent.id))
+        }
         Command::ChangeMenu(change) => {
             let (action, object, detail) = change.describe();
             Some((action, object, Some(detail.into())))
@@ -261,12 +265,14 @@ fn describe(command: &Command) -> Option<Description> {
 }
 
 fn describe_order_change(object: String, change: &crate::OrderChange) -> Description {
-    use crate::OrderChange::{BackendEdit, BackendItems, CancelPizza, Edit, Items, UndoCollection};
+    use crate::OrderChange::{BackendEdit, BackendItems, CancelPizza, Confirm, Edit, Items, UndoCollection};
     match change {
         Items { items: list, .. } | BackendItems { items: list, .. } => ("change_order", object, items(list)),
         Edit(edit) | BackendEdit { edit, .. } => ("edit_order", object, edit.items.as_deref().and_then(items)),
         CancelPizza { pizza } => ("cancel_pizza", object, Some(Message::Verbatim(pizza.to_string()))),
         UndoCollection => ("undo_collection", object, None),
+        Confirm(confirmation) if confirmation.has_asked => ("confirm_allergy_asked", object, None),
+        Confirm(_) => ("confirm_notes", object, None),
     }
 }
 
@@ -311,6 +317,8 @@ fn describe_decision(decision: &Decision) -> Message {
         Decision::Remake => "remake",
         Decision::WriteOff => "write_off",
         Decision::Cleaned => "cleaned",
+        Decision::Keep => "keep",
+        Decision::Remove => "remove",
     };
     Message::Verbatim(name.to_owned())
 }

@@ -45,6 +45,9 @@ impl Question {
             | Self::AllergyConflict { .. }
             | Self::MenuRestored { .. }
             | Self::ColdOven { .. }
+            | Self::BakeUnconfirmed { .. }
+            | Self::NoTemperature { .. }
+            | Self::PrecautionKept(_)
             | Self::OrderOverdue { .. }
             | Self::NoOven(_)
             | Self::HoldingLimit { .. } => None,

@@ -16,6 +16,8 @@ const HAND_OUT: &str = "hand_out";
 const REMAKE: &str = "remake";
 const WRITE_OFF: &str = "write_off";
 const CLEANED: &str = "cleaned";
+const KEEP: &str = "keep";
+const REMOVE: &str = "remove";
 
 impl Question {
     /// Returns the names of the possible decisions, in the order in which the pages offer them.
@@ -23,7 +25,9 @@ impl Question {
         match self {
             Self::WhereIsPizza { .. } => &[PIZZA_GONE, ON_DEVICE],
             Self::ClearLane { .. } | Self::SlotDisputed { .. } | Self::RemoveFromOven { .. } => &[LANE_CLEAR],
-            Self::JudgePizza { .. } | Self::PizzaTakenOut { .. } => &[GOOD, BAD],
+            Self::JudgePizza { .. } | Self::PizzaTakenOut { .. } | Self::BakeUnconfirmed { .. } => &[GOOD, BAD],
+            Self::NoTemperature { .. } => &[GOOD],
+            Self::PrecautionKept(_) => &[KEEP, REMOVE],
             Self::ItemFails { .. } | Self::OrderOverdue { .. } => &[RETRY, GIVE_UP],
             Self::NoOven(_) => &[RESOLVED, GIVE_UP],
             Self::HoldingLimit { .. } => &[HAND_OUT, REMAKE, WRITE_OFF],
@@ -69,6 +73,8 @@ fn name_decision(decision: &Decision) -> &'static str {
         Decision::Remake => REMAKE,
         Decision::WriteOff => WRITE_OFF,
         Decision::Cleaned => CLEANED,
+        Decision::Keep => KEEP,
+        Decision::Remove => REMOVE,
     }
 }
 
@@ -79,7 +85,7 @@ mod tests {
     #[test]
     fn each_name_is_the_encoded_one() {
         let simple = [PIZZA_GONE, LANE_CLEAR, GOOD, BAD, RETRY, GIVE_UP, RESOLVED, TAKE_OVER, HAND_OUT, REMAKE];
-        for name in simple.into_iter().chain([ON_DEVICE, WRITE_OFF, CLEANED]) {
+        for name in simple.into_iter().chain([ON_DEVICE, WRITE_OFF, CLEANED, KEEP, REMOVE]) {
             let encoded = serde_json::json!({ "decision": name, "place": { "device": "robot1", "lane": 0 } });
             assert_eq!(name_decision(&serde_json::from_value(encoded).unwrap()), name);
         }

@@ -101,10 +101,16 @@ pub enum Question {
     AllergenAdded(crate::orders::allergies::AddedAllergens),
     /// A pizza with a good bake has left an oven that no robot could unload. Since rules version 10.
     PizzaTakenOut { pizza: PizzaId, place: Place },
-    /// A guest's words about an allergy are not understood, so the order can't be handed out. Since rules version 11.
+    /// A guest's words may be about an allergy, so the order can't be handed out. Since rules version 11.
     AllergyUnread { order: OrderId, words: BTreeSet<String> },
     /// A guest has received a dish that has since gained an allergen which they avoid. Since rules version 11.
     AllergenServed { order: OrderId, conflicts: BTreeSet<Conflict> },
+    /// Neither its oven nor a camera has confirmed the bake of a packed pizza. Since rules version 12.
+    BakeUnconfirmed { order: OrderId, pizza: PizzaId },
+    /// An oven that has reported a temperature reports none. Since rules version 12.
+    NoTemperature { device: DeviceId },
+    /// A change lacked a precaution, and did not name its removal. Since rules version 12.
+    PrecautionKept(crate::menu::KeptPrecaution),
 }
 
 /// The facts by which staff know an order or a pizza. An incident keeps them, because it can outlast the order.
@@ -198,12 +204,19 @@ impl Question {
             ),
             // This text reaches logs and alerts, so it lacks the guest's words.
             Self::AllergyUnread { order, .. } => format!(
-                "The guest of order {order} has written about an allergy. Read their words, check the dishes, then choose `resolved`"
+                "The guest of order {order} has written something that may be about an allergy. Read their words, check the dishes, then choose `resolved`"
             ),
             Self::AllergenServed { order, conflicts } => format!(
                 "Order {order} has been handed out to a guest with an allergy, but {}. Warn them now, then choose `resolved`",
                 describe_conflicts(conflicts)
             ),
+            Self::BakeUnconfirmed { order, pizza } => format!(
+                "Pizza {pizza} of order {order} may be raw, because its oven has not confirmed the bake. Open its box. Choose `good`, or throw it away and choose `bad`"
+            ),
+            Self::NoTemperature { device } => format!(
+                "Oven {device} no longer reports its temperature, and gets no pizzas. Repair its thermometer. Or check that it is hot, and choose `good` to bake without one"
+            ),
+            Self::PrecautionKept(kept) => kept.describe(),
             Self::AllergenAdded(added) => added.describe(),
             Self::Refill(refill) => refill.describe(),
             Self::AllergenRemoved(removed) => removed.describe(),
@@ -272,6 +285,10 @@ pub enum Decision {
     WriteOff,
     /// The device has been cleaned.
     Cleaned,
+    /// The precaution stays. This decision and the next were added in rules version 12.
+    Keep,
+    /// The precaution goes.
+    Remove,
 }
 
 /// A problem that needs human intervention, and its resolution, if any.

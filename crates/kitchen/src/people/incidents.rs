@@ -9,7 +9,7 @@ use crate::order::RemakeRequest;
 use crate::pizza::{DiscardReason, Place};
 use crate::refusal::Refusal;
 use crate::vocabulary::Verdict;
-use crate::{Archive, Kitchen, Op, devices, journal, leadership, orders, work};
+use crate::{Archive, Kitchen, Op, devices, journal, leadership, menu, orders, work};
 
 /// Maximum number of closed incidents to retain.
 const CLOSED_MAX: usize = 200;
@@ -90,6 +90,7 @@ pub(crate) fn close_incidents_about(kitchen: &mut Kitchen, id: PizzaId, ending: 
         Question::WhereIsPizza { pizza }
         | Question::JudgePizza { pizza, .. }
         | Question::ItemFails { pizza, .. }
+        | Question::BakeUnconfirmed { pizza, .. }
         | Question::PizzaTakenOut { pizza, .. } => *pizza == id,
         Question::ClearLane { .. }
         | Question::TwinDevices { .. }
@@ -107,6 +108,8 @@ pub(crate) fn close_incidents_about(kitchen: &mut Kitchen, id: PizzaId, ending: 
         | Question::AllergenServed { .. }
         | Question::AllergyConflict { .. }
         | Question::MenuRestored { .. }
+        | Question::NoTemperature { .. }
+        | Question::PrecautionKept(_)
         | Question::RobotInTheWay { .. }
         | Question::ColdOven { .. }
         | Question::OrderOverdue { .. }
@@ -174,6 +177,10 @@ pub(crate) fn decide_incident(
         Question::AllergyUnread { order, words } => {
             orders::allergies::settle_words(kitchen, (order, words), &word, archive)
         }
+        Question::BakeUnconfirmed { order, pizza } => {
+            orders::doubts::follow_bake_decision(kitchen, (order, *pizza), decision, word)
+        }
+        Question::RemoveFromCounter { pizza } => orders::doubts::replace_rejected(kitchen, *pizza, word, archive),
         Question::Cleaning { device, .. } => drop(devices::confirm_cleaning(kitchen, device, &word)?),
         _ => follow_decision(kitchen, &question, decision),
     }
@@ -235,6 +242,8 @@ fn follow_decision(kitchen: &mut Kitchen, question: &Question, decision: &Decisi
             work::confirm_clear(kitchen, robot, place)
         }
         (Question::ColdOven { device }, Decision::Resolved) => devices::restart_preheating(kitchen, device),
+        (Question::NoTemperature { device }, _) => devices::waive_thermometer(kitchen, device),
+        (Question::PrecautionKept(kept), _) => menu::follow_precaution_decision(kitchen, kept, decision),
         (Question::TwinDevices { device }, Decision::Resolved) => devices::end_quarantine(kitchen, device),
         (Question::EmergencyStop { zone, .. }, Decision::Resolved) => kitchen.holds.release_unowned_zone(zone),
         (Question::AnotherCluster { rival, .. }, _) => {
@@ -275,6 +284,7 @@ pub(crate) fn close_unanswered(kitchen: &mut Kitchen, id: u64) {
     close_incident(kitchen, id, Ending::TimedOut);
     match question {
         Question::WhereIsPizza { pizza } => orders::discard(kitchen, pizza, DiscardReason::Lost, true),
+        Question::BakeUnconfirmed { pizza, .. } => orders::doubts::remake_unconfirmed(kitchen, pizza),
         Question::PizzaTakenOut { pizza, .. } => work::give_up_rescue(kitchen, pizza),
         _ => {}
     }

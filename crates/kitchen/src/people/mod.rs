@@ -57,6 +57,7 @@ impl Incidents {
                 incident.question,
                 Question::AllergenRemoved(_)
                     | Question::AllergenAdded(_)
+                    | Question::PrecautionKept(_)
                     | Question::AllergyUnread { .. }
                     | Question::AllergenServed { .. }
                     | Question::AllergyConflict { .. }

@@ -50,6 +50,8 @@ impl Question {
             | Self::PizzaTakenOut { .. }
             | Self::AllergyConflict { .. }
             | Self::MenuRestored { .. }
+            | Self::BakeUnconfirmed { .. }
+            | Self::PrecautionKept(_)
             | Self::Refill(_) => false,
             Self::Cleaning { is_drained, .. } => *is_drained,
             Self::RemoveFromOven { .. }
@@ -60,6 +62,7 @@ impl Question {
             | Self::PizzaFell { .. }
             | Self::RobotInTheWay { .. }
             | Self::ColdOven { .. }
+            | Self::NoTemperature { .. }
             | Self::ObeysAnotherController { .. }
             | Self::DevicesUncontrolled { .. }
             | Self::AnotherCluster { .. } => true,
@@ -88,9 +91,10 @@ fn find_holder<'k>(kitchen: &'k Kitchen, question: &Question) -> Option<&'k Devi
 
 fn name_subject(kitchen: &Kitchen, question: &Question) -> DeviceId {
     let device = match question {
-        Question::TwinDevices { device } | Question::EmergencyStop { device, .. } | Question::ColdOven { device } => {
-            Some(device)
-        }
+        Question::TwinDevices { device }
+        | Question::EmergencyStop { device, .. }
+        | Question::ColdOven { device }
+        | Question::NoTemperature { device } => Some(device),
         Question::RobotInTheWay { robot, .. } => Some(robot),
         _ => question.find_station().or_else(|| find_holder(kitchen, question)),
     };

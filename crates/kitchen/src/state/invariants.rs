@@ -48,6 +48,46 @@ const LATER: [(&str, Invariant); 2] = [
     ("no robot is sent where another may be", schedule::access::check_access),
 ];
 
+/// The number of closed orders in an archive. A backup is taken only if it agrees with the kitchen.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ClosedOrders {
+    pub rows: u64,
+    numbers: u64,
+}
+
+impl ClosedOrders {
+    /// Counts a key of the archive.
+    pub fn count(&mut self, key: &[u8]) {
+        self.rows += u64::from(key.starts_with(b"o/"));
+        self.numbers += u64::from(crate::order::number_of(key).is_some());
+    }
+
+    /// Returns an error if the archive lacks an order that the kitchen has closed.
+    pub fn check(self, kitchen: &Kitchen) -> Result<(), String> {
+        let meta = kitchen.meta();
+        // An order that is being remade was counted when it first closed, but has left the archive.
+        let reopened = kitchen.orders().filter(|order| order.reopened.is_some()).count() as u64;
+        let closings = meta.ended.iter().sum::<u64>().saturating_sub(meta.orders_let_go + reopened);
+        // An order that went back to the backend may be assigned again. It then closes twice, and has one row.
+        let [.., returned] = meta.ended;
+        for (expected, found) in [(closings, self.numbers), (closings.saturating_sub(returned), self.rows)] {
+            if found < expected {
+                return Err(format!(
+                    "the archive does not match the kitchen: expected {expected} closed orders, found {found}"
+                ));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Checks that an archive in memory has every closed order.
+pub fn check_archive(kitchen: &Kitchen, archive: &crate::rows::InMemory) -> Result<(), String> {
+    let mut closed = ClosedOrders::default();
+    archive.keys().for_each(|key| closed.count(key));
+    closed.check(kitchen)
+}
+
 /// Checks every invariant. The error names the first one that is violated.
 pub fn check(kitchen: &Kitchen) -> Result<(), String> {
     ALL.iter().chain(&LATER).try_for_each(|(name, holds)| holds(kitchen).map_err(|why| format!("{name}: {why}")))

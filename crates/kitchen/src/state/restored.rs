@@ -20,6 +20,7 @@ impl Kitchen {
         self.forget_work();
         enrolment::forget_machines(&mut self);
         orders::restart_orders(&mut self);
+        orders::doubts::doubt_restored_orders(&mut self);
         orders::allergies::review_allergies(&mut self, &crate::rows::InMemory::new());
         menu::review_stock(&mut self);
         menu::ask_about_restored_menu(&mut self);

@@ -172,6 +172,11 @@ macro_rules! each_table {
         $do!(b'X', index_backlog);
         $do!(b'T', guests);
         $do!(b'V', printing);
+        $do!(b'Y', waiting_orders);
+        $do!(b'b', last_restore);
+        $do!(b'j', wishes);
+        $do!(b'q', dropped_toppings);
+        $do!(b'F', followed);
     };
 }
 

@@ -69,6 +69,9 @@ pub struct Attempt {
     /// The photo that a camera reported with its verdict. Since rules version 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub photo: Option<crate::Photo>,
+    /// For a bake: true if its pizza's order has become READY without the oven's report. Since rules version 12.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub is_on_counter: bool,
 }
 
 /// The time that a running attempt has spent on hold.

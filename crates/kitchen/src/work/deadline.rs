@@ -63,7 +63,7 @@ pub(crate) fn handle_deadlines(kitchen: &mut Kitchen) -> Result<Reply, Denial> {
 /// on the number of orders.
 fn deadlines(kitchen: &Kitchen) -> Vec<(Millis, Due)> {
     let mut all = Vec::with_capacity(2 * kitchen.devices.len());
-    kitchen.attempts.values().for_each(|a| attempt_deadlines(a, &mut all));
+    kitchen.attempts.values().for_each(|a| attempt_deadlines(kitchen, a, &mut all));
     kitchen.pizzas.list_active().for_each(|p| pizza_deadlines(kitchen, p, &mut all));
     kitchen.devices.values().for_each(|d| device_deadlines(d, &mut all));
     let open = kitchen.incidents.open();
@@ -239,9 +239,14 @@ fn expire_instruction(kitchen: &mut Kitchen, id: crate::InstructionId) {
     }
 }
 
-fn attempt_deadlines(attempt: &Attempt, all: &mut Vec<(Millis, Due)>) {
+fn attempt_deadlines(kitchen: &Kitchen, attempt: &Attempt, all: &mut Vec<(Millis, Due)>) {
     all.extend(attempt.due_at.map(|at| (at, Due::Attempt(attempt.id))));
-    if attempt.state == AttemptState::Unknown {
+    // Time proves only that a bake has ended. A pizza that was unloaded by the clock still waits to hear how it ended.
+    let is_report_awaited = || {
+        let is_bake = attempt.id.task.job == Job::Bake && kitchen.rules().settles_doubts();
+        is_bake && kitchen.pizzas.get(&attempt.id.task.pizza).is_some_and(|pizza| pizza.burn_at.is_some())
+    };
+    if attempt.state == AttemptState::Unknown && !is_report_awaited() {
         all.extend(attempt.proof_at.map(|at| (at, Due::Proof(attempt.id))));
     }
 }

@@ -60,7 +60,12 @@ fn merge_task(kitchen: &mut Kitchen, id: &DeviceId, task: &TaskReport) {
             Some(fault) => fail_finished_bake(kitchen, task.attempt, fault),
             None => outcome::end_attempt(kitchen, task.attempt, &Outcome::Succeeded(code)),
         },
-        TaskState::Failed => outcome::end_attempt(kitchen, task.attempt, &Outcome::Failed(code)),
+        TaskState::Failed => {
+            if kitchen.attempts.get(&task.attempt).is_some_and(|bake| bake.is_on_counter) {
+                people::raise_once(kitchen, Question::RemoveFromCounter { pizza: task.attempt.task.pizza });
+            }
+            outcome::end_attempt(kitchen, task.attempt, &Outcome::Failed(code));
+        }
         TaskState::Cancelled if started => {
             outcome::end_attempt(kitchen, task.attempt, &Outcome::Failed("CANCELLED".to_owned()))
         }

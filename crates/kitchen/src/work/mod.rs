@@ -113,6 +113,13 @@ impl Attempts {
         self.discards = self.discards.saturating_add(DISCARDS_AHEAD);
     }
 
+    /// Marks a bake that is still open when its pizza's order becomes READY, so that a late failure can recall the pizza.
+    pub(crate) fn note_on_counter(&mut self, pizza: PizzaId) {
+        if let Some(bake) = self.latest(pizza, Job::Bake).map(|bake| bake.id) {
+            self.get_mut(&bake).into_iter().for_each(|bake| bake.is_on_counter = true);
+        }
+    }
+
     fn insert(&mut self, attempt: Attempt) {
         self.rows.insert(attempt.id, attempt);
     }

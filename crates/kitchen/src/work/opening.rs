@@ -76,6 +76,7 @@ pub(crate) fn open_attempt(kitchen: &mut Kitchen, pizza: PizzaId, start: Start) 
         was_held: false,
         held: None,
         photo: None,
+        is_on_counter: false,
     };
     kitchen.devices.occupy_lanes(&attempt);
     kitchen.attempts.insert(attempt);

@@ -114,6 +114,9 @@ fn resolve_unknown_load(kitchen: &mut Kitchen, id: PizzaId, slot: &Place) {
 
 fn after_bake(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
     let id = attempt.id.task.pizza;
+    if matches!(outcome, Outcome::Succeeded(_)) && devices::is_heat_unknown(kitchen, attempt) {
+        kitchen.pizzas.doubt_heat(id);
+    }
     let Some(pizza) = kitchen.pizzas.get(&id) else { return };
     let is_timed = attempt.times.is_some_and(|times| times.ended_at.is_some() && !times.is_estimated);
     match (pizza.state, outcome) {

@@ -4,7 +4,8 @@ use brigade_kitchen::feed::News;
 use brigade_kitchen::{AuditRecord, Command, Decision, OrderStatus, Question, Recipe, Refusal, Reply, Role, Rules};
 use serde_json::{Value, from_value, json};
 
-use crate::allergens::declare;
+use crate::allergens::{declare, name_removals};
+use crate::doubts::confirm;
 use crate::line::Line;
 use crate::sides::cola;
 
@@ -99,7 +100,9 @@ fn late_allergy_stops_hand_out_until_remake_without_topping() {
     assert!(is_conflict(&collect(&mut line, "o1")));
     assert_eq!(decide(&mut line, Decision::Remake), Reply::Done);
     assert!(matches!(&line.questions()[..], [open] if matches!(open.question, Question::RemoveFromCounter { .. })));
+    line.assert_sound();
     wait_until_ready(&mut line);
+    confirm(&mut line, "o1", &["for the son"], false);
     assert_eq!(collect(&mut line, "o1"), Reply::Done);
     let order = read_order(&line).order;
     assert_eq!(
@@ -118,6 +121,7 @@ fn useless_remake_is_refused_and_write_off_keeps_other_items() {
         matches!(decide(&mut line, Decision::Remake), Reply::Refused(why) if why.to_string().contains("same conflict"))
     );
     decide(&mut line, Decision::WriteOff);
+    confirm(&mut line, "o1", &["for the son"], false);
     assert_eq!(collect(&mut line, "o1"), Reply::Done);
     assert_eq!(json!(read_order(&line).order.list_items()), json!(["cola"]));
     line.assert_sound();
@@ -125,8 +129,11 @@ fn useless_remake_is_refused_and_write_off_keeps_other_items() {
 
 #[test]
 fn expired_question_returns_and_override_is_recorded() {
-    let mut line = cook(json!(["pesto"]), &[]);
-    add_nut_allergy(&mut line);
+    let mut line = open();
+    put(&mut line, Recipe { allergens: from_value(json!(["nuts"])).unwrap(), ..cola() });
+    place(&mut line, "o1", json!(["cola"]), &[]);
+    wait_until_ready(&mut line);
+    edit(&mut line, "o1", json!({ "allergy": { "avoid": ["nuts"] } }));
     line.now += 25 * 3_600_000;
     line.tenure(Command::DeadlinesDue);
     assert_eq!(find_conflict(&line), None);
@@ -136,7 +143,7 @@ fn expired_question_returns_and_override_is_recorded() {
     assert_eq!((order.status, order.allergy.accepted[0].actor.as_str()), (OrderStatus::Collected, "ann"));
     let mut records = line.main.archive.values().filter_map(|row| AuditRecord::read(row).ok());
     assert!(
-        records.any(|record| record.action == "accept_allergen_conflicts" && record.detail == "pesto contains nuts")
+        records.any(|record| record.action == "accept_allergen_conflicts" && record.detail == "cola contains nuts")
     );
 }
 
@@ -162,7 +169,8 @@ fn added_allergen_reaches_ready_and_open_orders_and_stays() {
             .starts_with("bianca now also declares soy. Tell the guests of o1, o2, print")
     );
     // The cook changes the sauce, but the packed pizza still has the old one.
-    put(&mut line, declare("bianca", &["gluten"], &["nuts"]));
+    let corrected = name_removals(&line, declare("bianca", &["gluten"], &["nuts"]));
+    put(&mut line, corrected);
     assert_eq!(read_order(&line).pizzas[0].state_allergens().to_string(), "gluten, soy");
     assert!(is_conflict(&collect(&mut line, "o1")));
     decide(&mut line, Decision::Remake);

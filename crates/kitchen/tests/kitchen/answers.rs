@@ -37,6 +37,13 @@ impl Line {
                 Decision::LaneClear
             }
             Question::JudgePizza { .. } => Decision::Good,
+            Question::BakeUnconfirmed { pizza, .. } if self.world.baked.contains(pizza) => Decision::Good,
+            Question::BakeUnconfirmed { pizza, .. } => {
+                self.world.counter.retain(|p| p != pizza);
+                Decision::Bad
+            }
+            Question::NoTemperature { .. } => Decision::Good,
+            Question::PrecautionKept(_) => Decision::Keep,
             Question::PizzaTakenOut { .. } => Decision::Bad,
             Question::ItemFails { .. } | Question::OrderOverdue { .. } => Decision::Retry,
             Question::NoOven(_) => Decision::GiveUp,

@@ -131,6 +131,8 @@ fn returned_order_can_be_assigned_again() {
     assert!(matches!(line.assign("o1", &["plain"], 2), Reply::Placed { created: true, .. }));
     line.until("it is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
     line.assert_sound();
+    line.main.archive.remove(&brigade_kitchen::order::archive_key(&"o1".parse().unwrap()));
+    assert!(line.wrong().unwrap().contains("does not match"), "a backup without the order is refused");
 }
 
 #[test]

@@ -20,6 +20,7 @@ pub fn cook_for_guest(line: &mut Line, id: &str) {
     ask(line, json!({ "place_order": order }));
     edit(line, id, json!({ "note": "another SECRET" }));
     line.until("the order is ready", |line| line.end_of(id) == Some(OrderStatus::Ready));
+    crate::doubts::confirm(line, id, &["SECRET crust", "another SECRET"], false);
 }
 
 pub fn change_guests(line: &mut Line, change: Value) -> Reply {
@@ -74,6 +75,8 @@ fn retention_returns_to_order_that_it_had_to_skip() {
     change_guests(&mut line, expire.clone());
     assert_eq!(line.kitchen().guest_retention().erased_upto, first - 1);
     assert!(list_rows_about_guest(&line).iter().any(|row| row.contains("waiting")));
+    let undo = json!({ "change_order": { "order": "gone", "change": "undo_collection" } });
+    assert!(matches!(ask(&mut line, undo), Reply::Refused(_)), "the order would return without its allergy");
 
     collect(&mut line, "waiting");
     change_guests(&mut line, expire);

@@ -82,6 +82,7 @@ fn new_hours_hand_back_backend_orders_outside_them_and_keep_local_ones() {
         ticket: order.ticket,
         ready_wall: Some(ready_wall),
         late_ms: 0,
+        is_restored: false,
         receipt: String::new(),
         handover: Default::default(),
     }));

@@ -66,6 +66,7 @@ pub fn quick(id: &str, gate: Gate) -> Recipe {
         free_of: None,
         option_free_of: Default::default(),
         allergen_law: None,
+        remove_precautions: Default::default(),
     }
 }
 
@@ -264,6 +265,7 @@ impl Line {
             ticket: Default::default(),
             ready_wall: None,
             late_ms: 0,
+            is_restored: false,
             receipt: String::new(),
             allergy: Default::default(),
             handover: Default::default(),
@@ -304,7 +306,8 @@ impl Line {
     /// Returns the first fault or violation, if any, followed by the tail of the trace.
     pub fn wrong(&self) -> Option<String> {
         let all: Vec<&String> = self.faults.iter().chain(&self.world.violations).collect();
-        all.first().map(|first| format!("{first}\n{}", self.tail(400)))
+        let unfit_for_backup = || invariants::check_archive(self.kitchen(), &self.main.archive).err();
+        all.first().copied().cloned().or_else(unfit_for_backup).map(|first| format!("{first}\n{}", self.tail(400)))
     }
 
     /// Returns the last lines of the trace.

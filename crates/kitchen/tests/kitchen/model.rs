@@ -61,6 +61,8 @@ pub struct Faults {
     pub lags: bool,
     /// The device receives no leases, so it starts no tasks.
     pub unleased: bool,
+    /// The oven's timer runs, but it has no heat.
+    pub heatless: bool,
 }
 
 pub struct ModelDevice {
@@ -356,6 +358,9 @@ impl ModelDevice {
         let Some(task) = self.tasks.get(&id).filter(|t| t.state == TaskState::Running && !is_stopped).cloned() else {
             return;
         };
+        if task.task.action == Action::Bake && self.faults.heatless {
+            world.chilled.push(id.task.pizza);
+        }
         if !task.moved && now >= task.half_at {
             self.complete_first_half(id, &task, world);
         }
@@ -438,6 +443,10 @@ impl ModelDevice {
                 self.finish(id, TaskState::Finished, "");
             }
             Action::Finish => self.finish(id, TaskState::Failed, "NOT_THERE"),
+            Action::Bake => {
+                world.baked.extend(Some(id.task.pizza).filter(|pizza| !world.chilled.contains(pizza)));
+                self.finish(id, TaskState::Finished, "");
+            }
             Action::Inspect => {
                 let (left, verdict) = self.faults.verdicts;
                 self.faults.verdicts.0 = left.saturating_sub(1);

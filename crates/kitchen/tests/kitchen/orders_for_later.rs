@@ -80,6 +80,7 @@ fn stopped_kitchen_hands_scheduled_order_back_to_backend_only_when_nearly_due() 
         ticket,
         ready_wall,
         late_ms: 0,
+        is_restored: false,
         receipt: String::new(),
         handover: Default::default(),
     };

@@ -167,6 +167,7 @@ fn order_that_arrives_overdue_from_backend_waits_for_decision() {
         ticket,
         ready_wall,
         late_ms,
+        is_restored: false,
         receipt: String::new(),
         handover: Default::default(),
     };

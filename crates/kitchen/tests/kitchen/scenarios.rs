@@ -320,11 +320,12 @@ fn disconnected_oven_is_unloaded_after_planned_baking_time() {
     let mut line = at(S::Baking, 1, 1, 1);
     line.order("o2", &["plain"]);
     line.device("oven1").faults.cut = true;
-    line.until("the first order is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
+    line.until_state(S::Packed);
     assert!(discards(&line).is_empty());
     let bakes = line.world.started.keys().filter(|a| a.task.job.as_str() == "bake").count();
     assert_eq!(bakes, 1, "no second pizza may be put into the oven");
     line.device("oven1").faults.cut = false;
+    line.until("the first order is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
     line.until("the second order is ready", |l| l.end_of("o2") == Some(OrderStatus::Ready));
     line.assert_sound();
 }

@@ -1,7 +1,7 @@
 //! Tests that an unstated allergen is unknown, that consent and a guest's words are taken exactly, and that corrections reach every copy.
 
 use brigade_kitchen::allergens::Cause;
-use brigade_kitchen::{Command, Decision, MenuChange, OrderStatus, Question, Recipe, Refusal, Reply, Role, Urgency};
+use brigade_kitchen::{Command, Decision, MenuChange, PizzaState, Question, Recipe, Refusal, Reply, Role, Urgency};
 use serde_json::{Value, from_value, json};
 
 use crate::allergens::declare;
@@ -34,7 +34,7 @@ fn accept(mut body: Value, shown: &[&str]) -> Value {
 }
 
 fn cook_and_collect(line: &mut Line) -> Reply {
-    line.until("the order is ready", |line| line.end_of("o1") == Some(OrderStatus::Ready));
+    line.until("the order is packed", |line| line.kitchen().pizzas().all(|own| own.state == PizzaState::Packed));
     collect(line, "o1")
 }
 
@@ -106,10 +106,6 @@ fn allergy_of_one_dish_spares_the_other_until_it_changes() {
 fn unread_words_outlast_their_note_and_stop_hand_out_until_settled() {
     let mut line = open();
     place(&mut line, "o1", json!(["bianca"]), &[]);
-    for note in ["ring twice", "no allergies", "Sesame allergy"] {
-        edit(&mut line, "o1", json!({ "note": note }));
-        assert!(line.questions().is_empty(), "{note}");
-    }
     edit(&mut line, "o1", json!({ "note": "allergic to kiwi and soy" }));
     edit(&mut line, "o1", json!({ "note": "second floor" }));
     assert!(matches!(cook_and_collect(&mut line), Reply::Refused(Refusal::AllergyUnread { .. })));
@@ -118,10 +114,7 @@ fn unread_words_outlast_their_note_and_stop_hand_out_until_settled() {
     edit(&mut line, "o1", json!({ "note": "allergic to kiwi and soy" }));
     assert_eq!(collect(&mut line, "o1"), Reply::Done);
     let allergy = line.archived(&"o1".parse().unwrap()).unwrap().order.allergy;
-    assert_eq!(
-        json!([allergy.avoid, allergy.accepted[0].words]),
-        json!([["sesame", "soy"], ["allergic to kiwi and soy"]])
-    );
+    assert_eq!(json!([allergy.avoid, allergy.accepted[0].words]), json!([["soy"], ["allergic to kiwi and soy"]]));
     line.assert_sound();
 }
 

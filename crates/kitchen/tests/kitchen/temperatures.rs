@@ -9,7 +9,7 @@ use crate::safe_food::{baking, discards, ends_ready};
 
 fn put_range(line: &mut Line, id: &str, min: i32, max: i32) -> Reply {
     let recipe = Recipe { bake_temp_c: Some(TemperatureRange { min, max }), ..quick(id, Gate::None) };
-    line.request(Command::PutRecipe { recipe })
+    line.request(Command::PutRecipe { recipe: crate::allergens::name_removals(line, recipe) })
 }
 
 fn set_chamber(line: &mut Line, oven: &str, celsius: i32) {
@@ -66,9 +66,10 @@ fn record_has_chamber_temperature_if_bake_reports_none() {
 fn late_report_of_cold_bake_recalls_packed_pizza() {
     let mut line = baking(1, 1, 1);
     (line.device("oven1").temp_dc, line.device("oven1").faults.cut) = (Some(210), true);
-    line.until("the order is closed", |l| l.end_of("o1").is_some());
+    line.until_state(PizzaState::Packed);
     line.device("oven1").faults.cut = false;
     line.pass(1_000);
+    assert_eq!((line.end_of("o1"), discards(&line)), (None, vec![DiscardReason::BakeFailed]));
     assert!(line.questions().iter().any(|incident| matches!(incident.question, Question::RemoveFromCounter { .. })));
 }
 

@@ -14,6 +14,10 @@ pub struct World {
     pub counter: Vec<PizzaId>,
     /// All pizzas that have ever been packed.
     pub packed: Vec<PizzaId>,
+    /// The pizzas that have had heat for their whole bake.
+    pub baked: Vec<PizzaId>,
+    /// The pizzas that were in an oven while it had no heat.
+    pub chilled: Vec<PizzaId>,
     /// Maps each started attempt to its device.
     pub started: BTreeMap<AttemptId, DeviceId>,
     /// Safety violations observed so far.

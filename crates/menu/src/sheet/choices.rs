@@ -11,7 +11,7 @@ use super::import::{Checked, Import, read_id};
 use super::records::Record;
 use crate::DISHES_MAX;
 use crate::document::{Shared, merge_choice};
-use crate::values::{find_similar, is_none, is_one_of, read_title, split_list};
+use crate::values::{Names, find_similar, is_none, is_not_available, is_one_of, read_title, split_list};
 
 /// Maximum number of sizes, and of toppings, in one recipe.
 const OFFERS_MAX: usize = 48;
@@ -20,7 +20,10 @@ impl Import {
     /// Reads the definition of a size or a topping.
     pub(super) fn read_shared_choice(&mut self, record: &Record, kind: Shared) -> Checked {
         let (name, names) = (record.read_text(&Column::Name), &self.choices[kind as usize]);
-        let id = read_id(record)?.or_else(|| names.find(&name).cloned()).unwrap_or_else(|| names.make_free_id(&name));
+        let id = match read_id(record)? {
+            Some(id) => id,
+            None => find_name(names, record, &Column::Name, &name)?.unwrap_or_else(|| names.make_free_id(&name)),
+        };
         if self.listed[kind as usize].contains(&id) {
             return Err(record
                 .blame(&Column::Name, Message::new("import.listed_twice").with("name", format!("{name:.100}")))
@@ -47,11 +50,10 @@ impl Import {
         let refuse = |column, key, name: &str| {
             Box::new(record.blame(column, Message::new(key).with("name", format!("{name:.100}"))))
         };
-        let id = self.choices[kind as usize]
-            .find(&name)
-            .cloned()
+        let id = find_name(&self.choices[kind as usize], record, &Column::Name, &name)?
             .ok_or_else(|| refuse(&Column::Name, "import.unknown_choice", &name))?;
-        let found = self.dishes.find(&dish).filter(|id| self.after.dishes.contains_key(*id)).cloned();
+        let found =
+            find_name(&self.dishes, record, &Column::ForDish, &dish)?.filter(|id| self.after.dishes.contains_key(id));
         let dish = found.ok_or_else(|| refuse(&Column::ForDish, "import.unknown_dish", &dish))?;
         let find_own = |dish: Option<&Fields>| {
             dish.and_then(|dish| dish.get(kind.field())?.get(&id)?.as_object().cloned()).unwrap_or_default()
@@ -91,7 +93,11 @@ impl Import {
                 None => column,
             },
             None if record.find_cell(&Column::Price).is_some() => &Column::Price,
-            None => return,
+            // Without any price, a topping would be free.
+            None => match record.list_cells().find(|(column, _, text)| column.is_price() && is_not_available(text)) {
+                Some((column, ..)) => column,
+                None => return,
+            },
         };
         let result = self.read_money(record, column, &Fields::new()).and_then(|amount| {
             entry.remove("surcharge");
@@ -108,7 +114,7 @@ impl Import {
     /// Returns the ID of a size, and defines the size if it is new.
     pub(super) fn find_size(&mut self, name: &str) -> Result<String, Message> {
         let names = &mut self.choices[Shared::Sizes as usize];
-        if let Some(id) = names.find(name) {
+        if let Some(id) = names.find(name)? {
             return Ok(id.clone());
         }
         if name.len() > 100 || self.after.sizes.len() >= DISHES_MAX {
@@ -131,8 +137,8 @@ impl Import {
         let present = dish.remove(kind.field()).and_then(|offers| offers.as_object().cloned()).unwrap_or_default();
         let listed = self.listed[kind as usize].iter().take(OFFERS_MAX + 1);
         let ids: Vec<String> = match record.find_cell(&Column::Offers(kind)) {
-            Some(text) if is_none(text) && self.choices[kind as usize].find(text).is_none() => Vec::new(),
-            Some(text) if is_one_of(text, "all|alle") && self.choices[kind as usize].find(text).is_none() => {
+            Some(text) if is_none(text) && !self.choices[kind as usize].knows(text) => Vec::new(),
+            Some(text) if is_one_of(text, "all|alle") && !self.choices[kind as usize].knows(text) => {
                 let all = if self.listed[kind as usize].is_empty() {
                     kind.of(&self.after).keys().collect()
                 } else {
@@ -168,7 +174,7 @@ impl Import {
         if kind == Shared::Sizes && self.listed[kind as usize].is_empty() {
             return self.find_size(name);
         }
-        self.choices[kind as usize].find(name).cloned().ok_or_else(|| {
+        self.choices[kind as usize].find(name)?.cloned().ok_or_else(|| {
             let message =
                 match find_similar(name, kind.of(&self.after).iter().map(|(id, choice)| read_title(id, choice))) {
                     Some(meant) => Message::new("import.misspelt_choice").with("meant", meant),
@@ -177,4 +183,8 @@ impl Import {
             message.with("name", format!("{name:.100}"))
         })
     }
+}
+
+fn find_name(names: &Names, record: &Record, column: &Column, name: &str) -> Checked<Option<String>> {
+    Ok(names.find(name).map_err(|ambiguity| record.blame(column, ambiguity.into()))?.cloned())
 }

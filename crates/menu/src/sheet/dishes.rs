@@ -15,7 +15,7 @@ use super::import::{Checked, Import, read_id};
 use super::records::Record;
 use crate::DISHES_MAX;
 use crate::document::Shared;
-use crate::values::{has_word, is_none, is_one_of, make_id, read_title};
+use crate::values::{Ambiguity, has_word, is_none, is_one_of, read_title};
 
 /// A size of a dish: its ID, its price, and the column that has the price.
 type SizePrice = (String, Option<i64>, Column);
@@ -45,9 +45,17 @@ impl Import {
             groups.into_iter().take(DISHES_MAX + 1).map(|((id, ..), rows)| (id, rows)).collect();
         dishes.sort_by_key(|(_, rows)| rows[0].row);
         self.attempt(|_| refuse_namesakes(&dishes));
-        for looseness in 0..3 {
+        for needs_category in [true, false] {
             for (id, rows) in dishes.iter_mut().filter(|(id, _)| id.is_none()) {
-                *id = self.list_matches(rows[0], looseness).into_iter().find(|id| claimed.insert(id.clone()));
+                let mut matches = self.list_matches(rows[0], needs_category);
+                matches.retain(|id| !claimed.contains(id));
+                if let [one, other, ..] = &matches[..] {
+                    let ambiguity =
+                        Ambiguity { name: rows[0].read_text(&Column::Name), ids: [one.clone(), other.clone()] };
+                    self.note(rows[0], &Column::Name, Err(ambiguity.into()));
+                }
+                *id = matches.into_iter().next();
+                claimed.extend(id.clone());
             }
         }
         dishes
@@ -63,8 +71,8 @@ impl Import {
         dishes.into_iter().map(name_dish).collect()
     }
 
-    /// Returns the present dishes that have a row's name and category (looseness 0), its name (1), or the ID that its name gives (2).
-    fn list_matches(&self, record: &Record, looseness: u8) -> Vec<String> {
+    /// Returns the present dishes that have a row's name, and either its category or its kind.
+    fn list_matches(&self, record: &Record, needs_category: bool) -> Vec<String> {
         let (name, present) = (record.read_text(&Column::Name), &self.before.menu.dishes);
         let has_category =
             |id: &&String| present[*id].get("category").and_then(Value::as_str) == read_category(record).as_deref();
@@ -76,11 +84,8 @@ impl Import {
             guess.is_none_or(|guess| guess == kind || category.is_some_and(|own| Kind::guess(own) == Some(guess)))
                 || read_category(record).is_none()
         };
-        match looseness {
-            0 => self.dishes.list_titled(&name).iter().filter(has_category).cloned().collect(),
-            1 => self.dishes.list_titled(&name).iter().filter(|id| has_kind(id)).cloned().collect(),
-            _ => Some(make_id(&name)).filter(|id| present.contains_key(id) && has_kind(id)).into_iter().collect(),
-        }
+        let fits = |id: &&String| if needs_category { has_category(id) } else { has_kind(id) };
+        self.dishes.list_titled(&name).iter().filter(fits).cloned().collect()
     }
 
     pub(super) fn read_dish(&mut self, id: &str, rows: &[&Record]) -> Checked {
@@ -186,6 +191,10 @@ impl Import {
                     None
                 });
             }
+            // A dish that has a price for each size needs none of its own.
+            if cells.len() > 1 && row.find_cell(&Column::Price).is_some_and(is_none) {
+                cells.retain(|(size, column)| *column != Column::Price || !size.is_empty());
+            }
             for (size, column) in cells {
                 let blame = |message| row.blame(&column, message);
                 let amount = self.read_money(row, &column, dish).map_err(blame)?;
@@ -205,7 +214,7 @@ impl Import {
     fn apply_size_row(&mut self, first: &Record, row: &Record, dish: &mut Fields) -> Checked {
         let (kind, size) = (
             Kind::Choice(Shared::Sizes),
-            self.choices[Shared::Sizes as usize].find(&row.read_text(&Column::Size)).cloned(),
+            self.choices[Shared::Sizes as usize].find(&row.read_text(&Column::Size)).ok().flatten().cloned(),
         );
         for (column, heading, text) in
             row.list_cells().filter(|(column, _, text)| !text.is_empty() && first.find_cell(column) != Some(text))

@@ -49,8 +49,12 @@ fn name_choices(choices: &BTreeMap<String, Fields>) -> BTreeMap<&String, String>
             && split_list(title) == [title]
             && !is_none(title)
             && !is_one_of(title, "all|alle");
-        let is_unique = names.find(title) == Some(id) && names.list_titled(title).len() == 1;
-        if is_plain && is_unique { title.to_owned() } else { id.clone() }
+        let is_unique = names.find(title) == Ok(Some(id)) && names.list_titled(title).len() == 1;
+        match (is_plain && is_unique, names.find(id)) {
+            (true, _) => title.to_owned(),
+            (false, Ok(_)) => id.clone(),
+            (false, Err(_)) => format!("[{id}]"),
+        }
     };
     choices.iter().map(|(id, choice)| (id, name(id, read_title(id, choice)))).collect()
 }

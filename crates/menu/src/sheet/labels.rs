@@ -78,7 +78,7 @@ impl Import {
         if matches!(column, Column::Size | Column::PriceOf(_) | Column::Offers(_)) {
             return self.choices[Shared::Sizes as usize]
                 .find(label)
-                .is_some_and(|id| self.before.menu.sizes.contains_key(id));
+                .is_ok_and(|id| id.is_some_and(|id| self.before.menu.sizes.contains_key(id)));
         }
         let mut own = ["title", "category", "oven_program"].into_iter().filter_map(|field| entry.get(field)?.as_str());
         own.any(|text| clean_cell(text).replace('\n', " ") == label.replace('\n', " "))

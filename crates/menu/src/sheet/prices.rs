@@ -8,7 +8,7 @@ use brigade_types::prices::format_amount;
 use super::columns::Column;
 use super::import::Import;
 use super::records::Record;
-use crate::values::{find_symbol, is_none, is_symbol_of, parse_money, take_currency};
+use crate::values::{find_symbol, is_none, is_not_available, is_symbol_of, parse_money, take_currency};
 
 /// A currency without a minor unit. It reads an amount that is in cents already.
 const WHOLE_UNITS: &str = "JPY";
@@ -26,7 +26,8 @@ impl Import {
 
     /// Returns the amount in a column, or None if its cell is empty.
     pub fn read_money(&mut self, record: &Record, column: &Column, entry: &Fields) -> Result<Option<i64>, Message> {
-        let Some((shown, heading)) = record.find_shown(column).filter(|(shown, _)| !is_none(&shown.text)) else {
+        let is_empty = |text: &str| is_none(text) && !is_not_available(text);
+        let Some((shown, heading)) = record.find_shown(column).filter(|(shown, _)| !is_empty(&shown.text)) else {
             return Ok(None);
         };
         // Only a dish's price needs a currency, so only a dish reports that there is none.

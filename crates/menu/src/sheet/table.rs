@@ -216,7 +216,7 @@ fn is_description(column: &Column, cells: &[&str], defines_toppings: bool, toppi
         Column::Offers(Shared::Options) => {
             !defines_toppings
                 && !is_one_of(text, "all|alle")
-                && split_list(text).iter().all(|name| toppings.find(name).is_none())
+                && split_list(text).iter().all(|name| !toppings.knows(name))
         }
         _ => false,
     };

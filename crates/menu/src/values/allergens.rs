@@ -33,8 +33,8 @@ pub(crate) struct Declared {
 
 /// Returns the tag for one of an allergen's names.
 pub(crate) fn find_allergen(name: &str) -> Option<&'static str> {
-    let (Term::Allergen(tags) | Term::Part(tags, _)) = Term::find(name)? else { return None };
-    tags.split(' ').next()
+    let term = Term::find(name)?;
+    term.list_tags().first().and_then(|first| ALLERGENS.iter().map(|(tag, _)| *tag).find(|tag| tag == first))
 }
 
 /// Returns true if a text says that there are no allergens. "n/a" and "?" don't, because they can mean "unknown".
@@ -101,8 +101,8 @@ fn split_entry(entry: &str) -> Option<Vec<Term>> {
 /// Returns true for the whole allergen in "nuts (almonds)" and "wheat (gluten)". In "nuts, almonds", there may be other nuts.
 fn is_narrowed(terms: &[Term], possible: &[bool], at: usize) -> bool {
     let Term::Allergen(tag) = terms[at] else { return false };
-    matches!(terms[at + 1..], [Term::Sign('(' | '[' | ':'), Term::Part(of, _), ..] if of == tag && possible[at + 2] == possible[at])
-        || matches!(terms[..at], [.., Term::Part(of, _), Term::Sign('(' | '[')] if of == tag && possible[at - 2] == possible[at])
+    matches!(&terms[at + 1..], [Term::Sign('(' | '[' | ':'), Term::Part(of, _), ..] if of == tag && possible[at + 2] == possible[at])
+        || matches!(&terms[..at], [.., Term::Part(of, _), Term::Sign('(' | '[')] if of == tag && possible[at - 2] == possible[at])
 }
 
 fn state_term(term: &Term) -> Option<Statement> {

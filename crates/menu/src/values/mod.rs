@@ -17,7 +17,8 @@ pub(crate) use duration::{find_unit_ms, format_duration, parse_duration};
 pub(crate) use lists::{format_amounts, format_list, parse_amounts, split_list};
 pub use money::read_price;
 pub(crate) use money::{find_symbol, is_symbol_of, parse_money, take_currency};
-pub(crate) use names::{Names, find_similar, fold, has_word, is_one_of, make_id, read_title};
+pub use names::{Ambiguity, Names};
+pub(crate) use names::{find_similar, fold, has_word, is_one_of, make_id, read_title};
 pub(crate) use statements::{Scope, UNKNOWN, decode_statement, encode_statement, format_tags, read_list};
 pub use statements::{format_allergens, read_allergens};
 pub(crate) use terms::is_accent;
@@ -26,7 +27,12 @@ pub(crate) use terms::is_accent;
 pub(crate) const NONE: &str = "none";
 
 pub(crate) fn is_none(text: &str) -> bool {
-    matches!(text, "-" | "–" | "—") || is_one_of(text, "none|no|n a|keine|kein|nein|ohne")
+    matches!(text, "-" | "–" | "—") || is_one_of(text, "none|no|keine|kein|nein|ohne") || is_not_available(text)
+}
+
+/// Returns true for "n/a", and for the error that a spreadsheet shows if a formula finds no value.
+pub(crate) fn is_not_available(text: &str) -> bool {
+    is_one_of(text, "n a")
 }
 
 /// Parses a number that has a decimal point or a decimal comma, and no sign.

@@ -1,6 +1,6 @@
 //! Splits a text about allergens into the names, words and signs that `allergens` reads.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::LazyLock;
 
 use brigade_types::allergens::vocabulary::{ALLERGENS, OTHER_FOODS, PARTS};
@@ -26,7 +26,7 @@ const WORDS_MAX: usize = 5;
 pub(super) enum Term {
     Allergen(&'static str),
     /// The tags, separated by spaces, and the name as it is written, in lower case.
-    Part(&'static str, String),
+    Part(String, String),
     OtherFood(String),
     May,
     Traces,
@@ -39,7 +39,7 @@ pub(super) enum Term {
 static TERMS: LazyLock<HashMap<&str, Term>> = LazyLock::new(|| {
     let words = [(CONTAINS, Term::Contains), (FILLERS, Term::Filler), (MAY, Term::May), (TRACES, Term::Traces)];
     let foods = OTHER_FOODS.split('|').map(|name| (name, Term::OtherFood(make_id(name))));
-    let parts = PARTS.iter().map(|(tags, names)| (*names, Term::Part(tags, String::new())));
+    let parts = PARTS.iter().map(|(tags, names)| (*names, Term::Part((*tags).to_owned(), String::new())));
     let wholes = ALLERGENS.into_iter().flat_map(|(tag, names)| [tag, names].map(|names| (names, Term::Allergen(tag))));
     let all = words.into_iter().chain(foods).chain(parts).chain(wholes);
     all.flat_map(|(names, term)| names.split('|').map(move |name| (name, term.clone()))).collect()
@@ -50,13 +50,19 @@ impl Term {
         let words = fold(written);
         let stem = ENDINGS.iter().find_map(|ending| words.strip_suffix(ending)).filter(|stem| !stem.is_empty());
         let stem = stem.unwrap_or(&words).replace("ae", "a").replace("oe", "o").replace("ue", "u");
-        let Some(known) = TERMS.get(words.as_str()).or_else(|| TERMS.get(stem.as_str())) else {
-            return brigade_api::languages::find_allergen(written).map(Self::Allergen);
-        };
-        Some(match known {
-            Self::Part(tags, _) => Self::Part(tags, format!("{:.40}", written.to_lowercase())),
-            other => other.clone(),
-        })
+        let known = TERMS.get(words.as_str()).or_else(|| TERMS.get(stem.as_str()));
+        let added = brigade_api::languages::find_allergens(written);
+        let name_part = |tags: String| Self::Part(tags, format!("{:.40}", written.to_lowercase()));
+        // A word that stands for several allergens, in one language or across them, means all of them.
+        let mut tags = BTreeSet::from_iter(known.into_iter().flat_map(Self::list_tags));
+        let is_widened = !tags.is_empty() && !added.is_subset(&tags);
+        tags.extend(&added);
+        match known {
+            _ if is_widened || (known.is_none() && added.len() > 1) => Some(name_part(Vec::from_iter(tags).join(" "))),
+            Some(Self::Part(tags, _)) => Some(name_part(tags.clone())),
+            Some(other) => Some(other.clone()),
+            None => added.first().copied().map(Self::Allergen),
+        }
     }
 
     /// Replaces an unknown word such as "Walnusspizza" by the longest name with which it starts. This may only raise a doubt.
@@ -70,7 +76,8 @@ impl Term {
     /// Returns the tags that the term names.
     pub fn list_tags(&self) -> Vec<&str> {
         match self {
-            Self::Allergen(tags) | Self::Part(tags, _) => tags.split(' ').collect(),
+            Self::Allergen(tag) => vec![tag],
+            Self::Part(tags, _) => tags.split(' ').collect(),
             Self::OtherFood(tag) => vec![tag],
             Self::May | Self::Traces | Self::Contains | Self::Filler | Self::Sign(_) | Self::Unknown(_) => Vec::new(),
         }

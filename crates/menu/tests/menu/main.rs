@@ -8,6 +8,7 @@ mod headings;
 mod inputs;
 mod layouts;
 mod limits;
+mod names;
 mod remarks;
 mod reviews;
 mod round_trip;

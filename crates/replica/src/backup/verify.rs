@@ -5,7 +5,8 @@ use std::io;
 use std::path::Path;
 
 use brigade_kitchen::food_safety::{self, Chain, KeptRecord, text};
-use brigade_kitchen::{Kitchen, Rules, audit, invariants, order};
+use brigade_kitchen::invariants::ClosedOrders;
+use brigade_kitchen::{Kitchen, Rules, audit, invariants};
 
 use super::{Error, Summary};
 use crate::snapshot::file::{Part, SnapshotReader};
@@ -34,7 +35,7 @@ pub fn verify(path: &Path) -> Result<Summary, Error> {
         rules: loaded.rules(),
         incarnation: loaded.epoch().incarnation(),
         open_orders: loaded.orders().count() as u64,
-        archived_orders: archive.orders,
+        archived_orders: archive.closed.rows,
         food_safety_records: archive.records,
         audit_records: archive.audited,
         bytes,
@@ -83,8 +84,7 @@ fn read(mut reader: SnapshotReader) -> io::Result<(Rows, Archive)> {
 /// Number of rows of each kind in the archive. The rows themselves are not kept in memory.
 #[derive(Default)]
 struct Archive {
-    orders: u64,
-    numbers: u64,
+    closed: ClosedOrders,
     records: u64,
     audited: u64,
     /// Sequence number and hash of the last food-safety record.
@@ -96,8 +96,7 @@ impl Archive {
         if let Some(number) = food_safety::number_of(key) {
             return self.count_record(number, value).map_err(super::super::codec::invalid);
         }
-        self.orders += u64::from(key.starts_with(b"o/"));
-        self.numbers += u64::from(order::number_of(key).is_some());
+        self.closed.count(key);
         self.audited += u64::from(audit::number_of(key).is_some());
         Ok(())
     }
@@ -117,13 +116,7 @@ impl Archive {
 
     fn agrees_with(&self, kitchen: &Kitchen) -> Result<(), String> {
         let meta = kitchen.meta();
-        let ended = meta.ended.iter().sum::<u64>() - meta.orders_let_go;
-        if self.orders != ended || self.numbers != ended {
-            return Err(format!(
-                "the archive does not match the kitchen: expected {ended} closed orders, found {}",
-                self.orders.min(self.numbers)
-            ));
-        }
+        self.closed.check(kitchen)?;
         let Chain { records, last, let_go, .. } = &meta.food;
         let (number, hash) = self.last_record.clone().unwrap_or((*let_go, last.clone()));
         if self.records != records - let_go || number != *records || hash != *last {

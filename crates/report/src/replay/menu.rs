@@ -116,6 +116,7 @@ fn measure_recipe(number: usize, recipe: Recipe, steps: &[&Step]) -> Recipe {
         free_of: None,
         option_free_of: Default::default(),
         allergen_law: None,
+        remove_precautions: Default::default(),
         ..recipe
     }
 }

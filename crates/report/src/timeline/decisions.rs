@@ -56,7 +56,7 @@ impl Asked<'_> {
 fn name_question(question: &Question) -> &'static str {
     match question {
         Question::WhereIsPizza { .. } | Question::SlotDisputed { .. } => "where",
-        Question::JudgePizza { .. } => "judge",
+        Question::JudgePizza { .. } | Question::BakeUnconfirmed { .. } => "judge",
         Question::PizzaTakenOut { .. } => "taken_out",
         Question::ItemFails { .. } => "item_fails",
         Question::OrderOverdue { .. } => "overdue",
@@ -84,5 +84,7 @@ fn name_decision(decision: &Decision) -> &'static str {
         Decision::Remake => "remake",
         Decision::WriteOff => "write_off",
         Decision::Cleaned => "cleaned",
+        Decision::Keep => "keep",
+        Decision::Remove => "remove",
     }
 }

@@ -33,7 +33,8 @@ pub(super) struct Dishes<'a> {
 impl<'a> Dishes<'a> {
     pub fn new(menu: &'a [Recipe]) -> Self {
         let titles = menu.iter().rev().map(|r| (fold_name(&r.title), r.id.clone()));
-        let by_name = titles.chain(menu.iter().rev().map(|r| (fold_name(r.id.as_str()), r.id.clone()))).collect();
+        // A renamed dish keeps its ID, so another dish's title prevails over it.
+        let by_name = menu.iter().rev().map(|r| (fold_name(r.id.as_str()), r.id.clone())).chain(titles).collect();
         let taken = menu.iter().map(|recipe| recipe.id.to_string()).collect();
         let (found, pizzas, untimed_sizes) = Default::default();
         Self { menu, by_name, found, added: Vec::new(), taken, pizzas, untimed_sizes }

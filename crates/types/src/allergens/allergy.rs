@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::vocabulary::{ALLERGENS, list_covered};
@@ -32,7 +32,7 @@ pub struct Allergy {
     /// This field and those below require rules version 11.
     #[serde(skip_serializing_if = "Exemptions::is_unused")]
     pub exemptions: Exemptions,
-    /// The guest's words about an allergy that are not understood, until a person has settled them.
+    /// The guest's words that may be about an allergy, until a person has read them.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub unread: BTreeSet<String>,
     /// Notes by staff. No guest sees them.
@@ -108,7 +108,7 @@ impl Allergy {
         Self { avoid: self.avoid, accepted: self.accepted, ..Self::default() }
     }
 
-    /// Returns true if the guest's words were not understood, so that staff must read them, even after they are settled.
+    /// Returns true if the guest's words may be about an allergy, even after a person has read them.
     pub fn needs_reading(&self) -> bool {
         !self.unread.is_empty() || self.has_settled_words()
     }
@@ -117,20 +117,15 @@ impl Allergy {
         self.accepted.iter().any(|decision| !decision.words.is_empty())
     }
 
-    /// Adds what the notes of an order, of its items and of staff say. Returns true if anything was new.
-    ///
-    /// A note that names an allergen may be about the guest whose dish is exempt from it, so a person must read it.
+    /// Takes in each note of an order, of its items and of staff that speaks of an allergy. Every allergen that it names is avoided, and
+    /// a person must read it. Returns true if anything was new.
     pub fn read_notes(&mut self, note: &str, items: &[Item]) -> bool {
-        let avoided = self.list_avoided(items);
-        let by_all = avoided.iter().fold(self.avoid.clone(), |all, own| &all & own);
-        let of_order = self.staff_notes.iter().map(String::as_str).chain([note]).map(|text| (text, &by_all));
-        let notes: BTreeSet<_> = items.iter().map(|item| item.note.as_str()).zip(&avoided).chain(of_order).collect();
+        let of_order = self.staff_notes.iter().map(String::as_str).chain([note]);
+        let notes: BTreeSet<&str> = items.iter().map(|item| item.note.as_str()).chain(of_order).collect();
         let mut read = Self::default();
-        for (text, avoided) in notes {
-            let reading = words::read_note(text);
-            let is_exempt = reading.allergens.iter().any(|tag| self.avoid.contains(tag) && !avoided.contains(tag));
-            read.unread.extend(reading.unread.or_else(|| is_exempt.then(|| text.to_owned())));
-            read.avoid.extend(reading.allergens);
+        for text in notes.into_iter().filter(|text| words::speaks_of_allergy(text)) {
+            read.avoid.extend(words::find_named(text));
+            read.unread.insert(text.to_owned());
         }
         self.merge(&read)
     }
@@ -144,7 +139,8 @@ impl Allergy {
         }
     }
 
-    fn is_settled(&self, text: &str) -> bool {
+    /// Returns true if a person has read these words.
+    pub fn is_settled(&self, text: &str) -> bool {
         self.accepted.iter().any(|decision| decision.words.contains(text))
     }
 
@@ -296,24 +292,6 @@ pub fn describe_conflicts(conflicts: &BTreeSet<Conflict>) -> String {
     let more = conflicts.len().saturating_sub(NAMED_MAX);
     let named = conflicts.iter().take(NAMED_MAX).map(Conflict::to_string);
     named.chain((more > 0).then(|| format!("and {more} more"))).collect::<Vec<_>>().join("; ")
-}
-
-/// Reads the field `avoid_allergens` of a request with `Allergy::parse_name`.
-pub fn read_avoided<'de, D: Deserializer<'de>>(input: D) -> Result<Allergens, D::Error> {
-    parse_names(Vec::deserialize(input)?)
-}
-
-/// Like `read_avoided`, for the field `avoid_by_item`.
-pub fn read_avoided_by_item<'de, D: Deserializer<'de>>(input: D) -> Result<Vec<Allergens>, D::Error> {
-    Vec::deserialize(input)?.into_iter().map(parse_names).collect()
-}
-
-fn parse_names<E: serde::de::Error>(names: Vec<String>) -> Result<Allergens, E> {
-    let mut avoided = Allergens::new();
-    for name in names {
-        avoided.extend(Allergy::parse_name(&name).map_err(E::custom)?);
-    }
-    Ok(avoided)
 }
 
 #[cfg(test)]

@@ -9,9 +9,7 @@ mod statement;
 pub mod vocabulary;
 pub mod words;
 
-pub use allergy::{
-    AVOIDED_MAX, Acceptance, Allergy, Cause, Conflict, describe_conflicts, read_avoided, read_avoided_by_item,
-};
+pub use allergy::{AVOIDED_MAX, Acceptance, Allergy, Cause, Conflict, describe_conflicts};
 pub use coverage::Law;
 pub use exemptions::Exemptions;
 pub use statement::{ASK_STAFF, AllergenDetails, Kinds, Statement};

@@ -42,14 +42,26 @@ pub const OTHER_FOODS: &str = "pork|beef|garlic|onion|onions|kiwi|corn|maize|tom
                            buckwheat|peas|legumes|schwein|schweinefleisch|knoblauch|zwiebeln|mais|tomaten|pilze|honig|alkohol|\
                            hefe|kokos|buchweizen|erbsen|hulsenfruchte";
 
+/// Returns true if a name means exactly one allergen of the law. "Pine nuts" and "wheat" don't.
+pub fn is_whole_allergen(name: &str) -> bool {
+    let is_whole =
+        |words: &str| ALLERGENS.iter().any(|(tag, names)| *tag == words || names.split('|').any(|own| own == words));
+    list_spellings(name).iter().any(|words| is_whole(words))
+}
+
+fn list_spellings(name: &str) -> [String; 2] {
+    let words = name.trim().to_ascii_lowercase().replace(['-', '_'], " ").replace('ü', "u");
+    let without_umlauts = words.replace("ue", "u");
+    [words, without_umlauts]
+}
+
 /// Returns the allergens of the law that a tag stands for, such as `gluten` for `Wheat`. Returns None if the tag is not understood.
-pub(super) fn list_covered(tag: &str) -> Option<Vec<&'static str>> {
+pub fn list_covered(tag: &str) -> Option<Vec<&'static str>> {
     let find = |words: &str| {
         let has = |names: &str| names.split('|').any(|name| name == words);
         let whole = ALLERGENS.iter().find(|(tag, names)| *tag == words || has(names));
         let found = whole.or_else(|| PARTS.iter().find(|(_, names)| has(names)));
         found.map(|(tags, _)| tags.split(' ').collect()).or_else(|| has(OTHER_FOODS).then(Vec::new))
     };
-    let words = tag.trim().to_ascii_lowercase().replace(['-', '_'], " ").replace('ü', "u");
-    find(&words).or_else(|| find(&words.replace("ue", "u")))
+    list_spellings(tag).iter().find_map(|words| find(words))
 }

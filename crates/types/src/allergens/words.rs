@@ -1,34 +1,20 @@
-//! Reads a guest's own words about an allergy. Reading can only add caution: every named allergen counts, and a text with a word that
-//! is not understood goes to a person.
+//! Finds allergens in a guest's own words. A match can only raise a doubt sooner: a person reads every note, whatever is found here.
 //!
 //! The state machine calls this, so a change needs a new rules version.
 
 use super::Allergy;
-use super::vocabulary::list_covered;
 use crate::dish::Allergens;
 
 /// Parts of the words with which a text speaks of an allergy.
 const TOPICS: &str = "allerg|alerg|alérg|intoleran|intolleran|intoléran|unverträglich|unvertraeglich|anaphyla|epipen|coelia|celiac|celiak|\
                       cœlia|celíac|zöliakie|zoeliakie|allegy|allegie|alerj|uczul|аллерг|алерг|アレルギ|알레르기|过敏|過敏|حساسي|\
                       reaction|reaktion|sensitiv|vertrage|verträgt|can't have|cannot have|can't eat|cannot eat";
-/// These words may also end a German compound, such as "Nussallergie". A longer word precedes its own ending.
-const TOPIC_WORDS: &str = "allergies|allergy|allergic|allergens|allergen|allergene|allergien|allergie|allergisch|allergiker|\
-                           allergikerin|intolerances|intolerance|intolerant|intoleranzen|intoleranz|unverträglichkeiten|unverträglichkeit";
-const GLUTEN_WORDS: &str = "coeliac|celiac|zöliakie|zoeliakie";
-const DENYING: &str = "no|none|not|false|nothing|nein|keine|nicht|nichts";
-const AFFIRMING: &str = "yes|true|ja|also|too|auch";
-/// Words that name no food, and take no food back.
-const FILLERS: &str = "a|an|and|or|to|i|m|am|is|are|has|have|do|you|your|any|we|my|food|known|severe|severely|please|thanks|thank|disease|\
-                       und|oder|gegen|auf|ich|bin|habe|hat|haben|sie|eine|bitte|danke";
-
-/// The result of reading a note, or a question with its answer.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Reading {
-    pub allergens: Allergens,
-    /// The words that a person must read, if any of them is not understood.
-    pub unread: Option<String>,
-}
+/// The starts of the second halves of compounds, such as "Nussallergie" and "glutenfree".
+const COMPOUND_ENDS: [&str; 6] = ["allerg", "intoleran", "unverträglich", "unvertraeglich", "frei", "free"];
+const GLUTEN_WORDS: [&str; 4] = ["coeliac", "celiac", "zöliakie", "zoeliakie"];
+/// The whole answers to a platform's question that mean "no allergy".
+const DENIALS: &str = "|no|none|nothing|false|no thanks|no, thanks|no allergy|no allergies|nein|keine|nichts|nein danke|nein, danke|\
+                       keine allergie|keine allergien";
 
 /// Returns true if a text has a word such as "allergy" or "coeliac".
 pub fn speaks_of_allergy(text: &str) -> bool {
@@ -36,129 +22,32 @@ pub fn speaks_of_allergy(text: &str) -> bool {
     TOPICS.split('|').any(|part| text.contains(part))
 }
 
-/// Returns true for an answer such as "No, thanks". Returns false if it names a food, because "no nuts" may state an allergy.
+/// Returns true if the whole of an answer is one such as "No".
 pub fn is_denial(answer: &str) -> bool {
-    let words = split_words(answer);
-    let is_plain = |word: &String| [DENYING, TOPIC_WORDS, FILLERS].iter().any(|list| has(list, word));
-    words.iter().all(is_plain) && (words.is_empty() || words.iter().any(|word| has(DENYING, word)))
+    let answer = answer.trim().trim_end_matches(['.', '!']).to_lowercase();
+    DENIALS.split('|').any(|denial| denial == answer)
 }
 
-/// Returns true if an answer refers to its question, as "yes" and "also" do.
-pub fn is_affirmation(answer: &str) -> bool {
-    split_words(answer).iter().any(|word| has(AFFIRMING, word))
-}
-
-/// Reads a note such as "extra crispy; Nut allergy: yes, also sesame".
-pub fn read_note(note: &str) -> Reading {
-    let parts: Vec<&str> = note.split([';', '|', '\n']).map(str::trim).filter(|part| !part.is_empty()).collect();
-    let Some(first) = parts.iter().position(|part| speaks_of_allergy(part)) else { return Reading::default() };
-    // An importer puts its questions after the guest's other wishes. Those wishes are left alone, unless they name a food.
-    let is_separate = |part: &&str| !split_words(part).iter().any(|word| list_covered(word).is_some());
-    let is_ignored = |part: &&str| is_separate(part) || parts[first..].iter().all(|answer| denies(answer));
-    let has_own_start = parts[first].contains(':') && parts[..first].iter().all(is_ignored);
-    let parts = &parts[if has_own_start { first } else { 0 }..];
-    let mut allergens = Allergens::new();
-    let mut is_understood = true;
-    for part in parts.iter().filter(|part| !denies(part)) {
-        let (named, is_whole) = read_allergens(part);
-        is_understood &= is_whole && !named.is_empty();
-        allergens.extend(named);
-    }
-    Reading { allergens, unread: (!is_understood).then(|| parts.join("; ")) }
-}
-
-/// Returns true for "no allergies" and "Nut allergy: no".
-fn denies(part: &str) -> bool {
-    match part.split_once(':') {
-        Some((question, answer)) if speaks_of_allergy(question) => {
-            // "Nut allergy:" alone is more likely a guest's heading than an unanswered question.
-            let (named, is_whole) = read_allergens(question);
-            is_whole && is_denial(answer) && (named.is_empty() || !answer.trim().is_empty())
-        }
-        _ => speaks_of_allergy(part) && is_denial(part),
-    }
-}
-
-/// Returns every allergen that a text names, and whether all its words are understood.
-pub fn read_allergens(text: &str) -> (Allergens, bool) {
-    let words = split_words(text);
-    let mut allergens = Allergens::new();
-    let mut is_known: Vec<bool> =
-        words.iter().map(|word| [AFFIRMING, TOPIC_WORDS, FILLERS].iter().any(|list| has(list, word))).collect();
-    for length in [1, 2] {
-        for (at, window) in words.windows(length).enumerate() {
-            if let Some(named) = find_allergens(&window.join(" ")).or_else(|| find_allergens(&window.concat())) {
-                allergens.extend(named);
-                is_known[at..at + length].fill(true);
-            }
-        }
-    }
-    (allergens, !is_known.contains(&false))
+/// Returns every allergen that a text names, whatever it says about it.
+pub fn find_named(text: &str) -> Allergens {
+    let text = text.to_lowercase();
+    let words: Vec<&str> = text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
+    let phrases = words.windows(1).chain(words.windows(2)).flat_map(|words| [words.join(" "), words.concat()]);
+    phrases.filter_map(|phrase| find_allergens(&phrase)).flatten().collect()
 }
 
 fn find_allergens(name: &str) -> Option<Allergens> {
-    let stem = TOPIC_WORDS.split('|').find_map(|ending| name.strip_suffix(ending).filter(|stem| !stem.is_empty()));
-    Allergy::parse_name(if has(GLUTEN_WORDS, name) { "gluten" } else { stem.unwrap_or(name) }).ok()
-}
-
-/// A sign that is not plain punctuation, such as a question mark or a picture of a peanut, stays in its word.
-fn split_words(text: &str) -> Vec<String> {
-    let is_gap = |c: char| c.is_whitespace() || ",.:!/&+()-–'’\"".contains(c);
-    let end_question =
-        |word: &str| word.strip_suffix('?').filter(|word| has(TOPIC_WORDS, word)).unwrap_or(word).to_owned();
-    text.to_lowercase().split(is_gap).filter(|word| !word.is_empty()).map(end_question).collect()
-}
-
-fn has(list: &str, word: &str) -> bool {
-    list.split('|').any(|known| known == word)
+    let stem = COMPOUND_ENDS.iter().find_map(|end| name.split_once(end)).map_or(name, |(stem, _)| stem);
+    Allergy::parse_name(if GLUTEN_WORDS.contains(&name) { "gluten" } else { stem }).ok()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn read(note: &str) -> (String, bool) {
-        let Reading { allergens, unread } = read_note(note);
-        (Vec::from_iter(allergens.iter().map(ToString::to_string)).join(" "), unread.is_some())
-    }
-
     #[test]
-    fn plain_words_ask_nothing() {
-        for (note, allergens) in [
-            ("Ring twice, no nuts", ""),
-            ("No allergies, thanks", ""),
-            ("extra garlic; Do you have any allergies?: No", ""),
-            ("Nut allergy: no; Allergies: milk", "milk"),
-            ("Nut allergy: Yes, also sesame", "nuts sesame"),
-            ("crispy; Allergies: Coeliac and egg; tree nuts", "eggs gluten nuts"),
-            ("I'm allergic to pine nuts!", "nuts"),
-            ("Nussallergie, Laktose-Intoleranz", "milk nuts"),
-        ] {
-            assert_eq!(read(note), (allergens.to_owned(), false), "{note}");
-        }
-    }
-
-    #[test]
-    fn any_other_word_goes_to_person() {
-        for (note, allergens) in [
-            ("Allergies: yes", ""),
-            ("allergy", ""),
-            ("Allergien: Cashewkerne, Ei", "eggs"),
-            ("Crust: thin, Allergies: nuts", "nuts"),
-            ("Kiwi allergy: yes, and nuts", "nuts"),
-            ("Nut allergy: no, but sesame", "nuts sesame"),
-            ("Allergies: none; except strawberries", ""),
-            ("Allergies: nuts; Also: kiwi", "nuts"),
-            ("kiwi; Allergies: nuts", "nuts"),
-            ("no nuts, allergic", "nuts"),
-            ("Allergies: milk 🥜", "milk"),
-            ("Allergies: ?", ""),
-            ("allergic to strawberries, olives: no", ""),
-            ("alergia a las nueces", ""),
-            ("I can’t have dairy", "milk"),
-            ("severe reaction to nuts", "nuts"),
-        ] {
-            assert_eq!(read(note), (allergens.to_owned(), true), "{note}");
-        }
+    fn only_whole_answer_on_the_list_is_a_denial() {
+        assert!(["No", " none. ", "No, thanks!", "Keine Allergien", ""].into_iter().all(is_denial));
+        assert!(!["not severe", "none please", "no nuts", "not allergic", "no?", "n/a"].into_iter().any(is_denial));
     }
 }

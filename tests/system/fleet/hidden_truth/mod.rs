@@ -2,7 +2,7 @@
 //! truth, but never anything false.
 //!
 //! No guest may receive an allergen that they have named, unless a person has seen and accepted that conflict. With complete menus and
-//! plain answers, every question must be about a real conflict. `FLEET_SEED` chooses another run.
+//! plain answers, every question must be about a real conflict or a named allergy. `FLEET_SEED` chooses another run.
 
 mod truth;
 
@@ -251,7 +251,7 @@ impl Day {
 
     async fn answer_question(&mut self, kitchen: usize, incident: &Value, order: &Value, guest: &mut Guest) {
         let decision = if incident["kind"] == "allergy_unread" {
-            assert!(!guest.foreign.is_empty(), "needless: {incident}");
+            assert!(!guest.foreign.is_empty() || !guest.for_all.is_empty(), "needless: {incident}");
             let edit = json!({ "avoid_allergens": translate(&incident["words"]) });
             assert!(self.negotiate(Some(kitchen), Method::PATCH, order["id"].as_str().unwrap(), edit, guest).await);
             self.count("unread words", 1);
@@ -275,7 +275,8 @@ impl Day {
     async fn serve(&mut self, id: &str, guest: &mut Guest) -> bool {
         let kitchen = self.find_kitchen(id).await;
         let path = format!("/v1/orders/{id}");
-        self.call(Some(kitchen), Method::POST, &format!("{path}/collection"), &json!({})).await;
+        let body = json!({ "read_notes": ["ring twice"] });
+        self.call(Some(kitchen), Method::POST, &format!("{path}/collection"), &body).await;
         let open = self.call(Some(kitchen), Method::GET, "/v1/incidents?open=true", &Value::Null).await;
         let order = self.call(Some(kitchen), Method::GET, &path, &Value::Null).await;
         if order["status"] == "COLLECTED" {

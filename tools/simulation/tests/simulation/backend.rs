@@ -122,6 +122,7 @@ impl Backend {
                 ticket: Default::default(),
                 ready_wall: None,
                 late_ms: None,
+                is_restored: false,
                 receipt: String::new(),
             });
         let cancellations =

@@ -44,6 +44,8 @@ pub struct Checks {
     epoch: Epoch,
     /// Log index at which rules version `SAFE_FOOD` took effect. Earlier orders may have been handled under an older version.
     safe_since: Option<u64>,
+    /// The same for `DOUBTS`.
+    doubts_since: Option<u64>,
     /// Pizzas that the log records as discarded, and that therefore won't be served.
     discarded: BTreeSet<String>,
     /// Number of pizzas that were remade.
@@ -168,6 +170,7 @@ impl Checks {
                 Event::InCharge { epoch, .. } => self.epoch = *epoch,
                 Event::RulesRaised { rules } if *rules >= Rules::SAFE_FOOD => {
                     self.safe_since = Some(self.digests.len() as u64);
+                    self.doubts_since = self.safe_since.filter(|_| *rules >= Rules::DOUBTS);
                 }
                 Event::OrderAccepted { order, .. } if !self.accepted.insert(order.to_string()) => {
                     return Err(format!("order {order} was accepted twice"));
@@ -288,6 +291,11 @@ impl Simulation {
                 self.fail(format!("replica {} differs from replica {} at the end", other + 1, node + 1));
             }
         }
+        if let Err(why) =
+            brigade_kitchen::invariants::check_archive(&self.nodes[node].kitchen, &self.nodes[node].archive)
+        {
+            self.fail(why);
+        }
         if self.fault_plan.every_ms == 0 && self.checks.burnt > 0 {
             self.fail(format!("{} pizzas burnt although no faults were injected", self.checks.burnt));
         }
@@ -309,8 +317,10 @@ impl Simulation {
         let times = |pizza: &String| self.checks.packed.get(pizza).copied().unwrap_or(0);
         let is_judged = self.checks.safe_since.is_some_and(|since| archived.order.number > since);
         if is_ready && is_judged {
-            // If an oven was silent, it can report a cold bake only afterwards. Staff must then be asked to remove the pizza.
-            let is_excused = |p: &String, why: &String| why == "raw" && self.checks.asked_to_remove.contains(p);
+            // Older rules don't wait for a silent oven. Staff must then be asked to remove a pizza that it reports as cold.
+            let is_older = self.checks.doubts_since.is_none_or(|since| archived.order.number < since);
+            let is_excused =
+                |p: &String, why: &String| is_older && why == "raw" && self.checks.asked_to_remove.contains(p);
             let spoiled = |p: &String| Some((p.clone(), self.checks.spoiled.get(p).filter(|why| !is_excused(p, why))?));
             if let Some((pizza, why)) = archived.order.pizzas.iter().map(ToString::to_string).find_map(|p| spoiled(&p))
             {

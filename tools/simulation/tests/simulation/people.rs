@@ -212,7 +212,9 @@ impl Simulation {
                 self.world.withdraw_arm(&robot.clone().into());
                 Decision::Resolved
             }
-            Question::PizzaTakenOut { .. } => Decision::Bad,
+            Question::PizzaTakenOut { .. } | Question::BakeUnconfirmed { .. } => Decision::Bad,
+            Question::NoTemperature { .. } => Decision::Good,
+            Question::PrecautionKept(_) => Decision::Keep,
             Question::Refill(_) => {
                 self.seen.count("refill requests answered");
                 Decision::Resolved

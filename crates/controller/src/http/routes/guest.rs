@@ -5,6 +5,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, header};
 use axum::response::IntoResponse;
 
+use brigade_kitchen::orders::doubts::Doubt;
 use brigade_kitchen::{ArchivedOrder, Kitchen, Millis, Order, OrderId, OrderStatus, incident};
 use brigade_net::clock::wall_ms;
 use brigade_protocol::Id as IdText;
@@ -100,7 +101,13 @@ pub async fn show(
             // A guest who has been served must see a correction too.
             let mut corrected = closed.clone();
             api.node().with_kitchen(|kitchen| kitchen.add_present_allergens(&mut corrected));
-            complete(order, api.node().with_kitchen(|kitchen| view(order, kitchen)), api.describe_closed(&corrected))
+            let now = api.node().now();
+            let progress = api.node().with_kitchen(|kitchen| {
+                let is_doubted = kitchen.list_doubts(order, &closed.pizzas, now).iter().any(Doubt::is_about_food);
+                let progress = view(order, kitchen);
+                GuestView { stage: if is_doubted { Stage::Packing } else { progress.stage }, ..progress }
+            });
+            complete(order, progress, api.describe_closed(&corrected))
         })
     };
     let ticket = api.find_order_on_replica(&id, open, closed).await?.or(|| unknown(&id))?.body;

@@ -110,15 +110,18 @@ async fn find_label(
     consistency: Consistency,
     language: &Translation,
 ) -> Result<Option<Label>, Problem> {
-    let open =
-        api.read(consistency, |k, _| build_label(k, language, find_open_order(caller, id, k)?, k.pizza(id)?)).await?;
+    let open = api
+        .read(consistency, |k, now| build_label(k, language, find_open_order(caller, id, k)?, k.pizza(id)?, now))
+        .await?;
     if open.body.is_some() {
         return Ok(open.body);
     }
     api.wait_until_written(open.index).await?;
     let closed = find_closed_order(api, id)?.filter(|closed| caller.may_see(&closed.order));
+    let now = api.node().now();
     Ok(closed.and_then(|ArchivedOrder { order, pizzas }| {
-        api.node()
-            .with_kitchen(|kitchen| build_label(kitchen, language, &order, pizzas.iter().find(|pizza| pizza.id == id)?))
+        api.node().with_kitchen(|kitchen| {
+            build_label(kitchen, language, &order, pizzas.iter().find(|pizza| pizza.id == id)?, now)
+        })
     }))
 }

@@ -79,7 +79,9 @@ pub async fn put(
     if let Some(why) = review.describe_errors() {
         return Err(Problem::new(Kind::Invalid, why));
     }
-    let (warnings, change) = (
+    review.remove_precautions(&body.remove_precautions).map_err(|why| Problem::new(Kind::Invalid, why))?;
+    let sent = review.changed.clone();
+    let (mut warnings, change) = (
         std::mem::take(&mut review.warnings),
         format!("{} saved, {} removed", review.changed.len(), review.removed.len()),
     );
@@ -91,8 +93,12 @@ pub async fn put(
     )
     .await?;
     let saved = api.read_now(|kitchen, _| copy_menu(kitchen));
-    Ok(convert(move || saved.map(|(menu, revision)| MenuDocumentView { warnings, ..describe_menu(&menu, revision) }))
-        .await)
+    let describe = move |(menu, revision): (Menu, u64)| {
+        let pairs = sent.iter().filter_map(|recipe| Some((menu.get(&recipe.id)?, recipe)));
+        warnings.splice(0..0, brigade_menu::warn_of_kept(pairs));
+        MenuDocumentView { warnings, ..describe_menu(&menu, revision) }
+    };
+    Ok(convert(move || saved.map(describe)).await)
 }
 
 /// `POST /v1/menu/previews`: checks a whole menu and shows what it would change, without saving it.

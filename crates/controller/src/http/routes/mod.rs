@@ -10,6 +10,7 @@ mod backup;
 mod changes;
 mod checklist;
 mod cluster;
+mod collection;
 mod day_schemas;
 #[cfg(test)]
 mod decoders;
@@ -93,7 +94,7 @@ fn order_routes() -> OpenApiRouter<Api> {
         .routes(routes!(guest::issue_link))
         .routes(routes!(guest::show))
         .routes(routes!(orders::cancel))
-        .routes(routes!(orders::collect))
+        .routes(routes!(collection::collect))
         .routes(routes!(erasure::erase))
         .routes(routes!(order_changes::undo_collection))
         .routes(routes!(order_changes::replace_items))

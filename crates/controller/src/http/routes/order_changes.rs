@@ -7,11 +7,10 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use brigade_api::Timestamp;
-use brigade_api::allergy::{AvoidedWord, check_fields, read_avoided, read_avoided_by_item};
+use brigade_api::allergy::{Avoided, AvoidedWord, check_fields};
 use brigade_api::fields::read_nullable;
 use brigade_api::kitchen::placing::{ItemsBody, choose_time};
 use brigade_kitchen::allergens::{Allergy, Conflict};
-use brigade_kitchen::dish::Allergens;
 use brigade_kitchen::item::{Item, read_optional_items};
 use brigade_kitchen::text::read_optional_line;
 use brigade_kitchen::{AuditContext, Command, Edit, OrderChange, OrderId, PizzaId, Timing};
@@ -30,17 +29,17 @@ use crate::http::views::order::OrderView;
 
 brigade_api::define_edit_body! {
     /// Allergens to add to those that the guest avoids. None is ever removed. Requires rules version 10.
-    #[serde(default, deserialize_with = "read_avoided")]
+    #[serde(default)]
     #[schema(value_type = Vec<AvoidedWord>)]
-    pub avoid_allergens: Allergens,
+    pub avoid_allergens: Avoided,
     /// Accept all conflicts that the edited order has with its allergy. The decision is recorded.
     #[serde(default)]
     pub accept_allergen_conflicts: bool,
     /// For each dish in `items`, the allergens that only its guest avoids. Count a dish with a quantity that many times.
     /// This field and those below require rules version 11.
-    #[serde(default, deserialize_with = "read_avoided_by_item")]
+    #[serde(default)]
     #[schema(value_type = Vec<Vec<AvoidedWord>>)]
-    pub avoid_by_item: Vec<Allergens>,
+    pub avoid_by_item: Vec<Avoided>,
     /// Accept only these conflicts, as a refusal has listed them in `conflicts`. The decision is recorded.
     #[serde(default)]
     #[schema(value_type = Vec<Conflict>)]
@@ -81,7 +80,10 @@ pub async fn edit(
     check_fields(items.as_deref(), &avoid_by_item, &shown_conflicts, staff_note.as_deref())
         .map_err(|why| Problem::new(Kind::Invalid, why))?;
     let ready_at = choose_time(ready_at, body.asap).map_err(|why| Problem::new(Kind::Invalid, why))?;
-    let mut allergy = Allergy::new(body.avoid_allergens);
+    let words = body.avoid_allergens.list_words(&avoid_by_item);
+    let avoid_by_item = Avoided::list_allergens(&avoid_by_item);
+    let mut allergy = Allergy::new(body.avoid_allergens.allergens);
+    allergy.unread = words;
     allergy.staff_notes.extend(staff_note);
     let new_note = note.as_deref().unwrap_or_default();
     brigade_kitchen::item::check_note(new_note).map_err(|why| Problem::new(Kind::Invalid, why))?;

@@ -1,4 +1,4 @@
-//! Handlers for placing, fetching, cancelling and collecting orders. See also `list` and `history`.
+//! Handlers for placing, fetching and cancelling orders. See also `list`, `history` and `collection`.
 
 use std::collections::BTreeSet;
 
@@ -9,9 +9,8 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use brigade_api::Timestamp;
-use brigade_api::allergy::{AvoidedWord, check_fields, read_avoided, read_avoided_by_item};
-use brigade_kitchen::allergens::{Allergy, Conflict};
-use brigade_kitchen::dish::Allergens;
+use brigade_api::allergy::{Avoided, AvoidedWord, check_fields};
+use brigade_kitchen::allergens::Conflict;
 use brigade_kitchen::handover::{Destination, Handover};
 use brigade_kitchen::item::read_items;
 use brigade_kitchen::order::archive_key;
@@ -35,17 +34,17 @@ use crate::http::views::priced::PricedOrder;
 
 brigade_api::define_new_order_body! {
     /// Allergens that the guest avoids. Requires rules version 10.
-    #[serde(default, deserialize_with = "read_avoided")]
+    #[serde(default)]
     #[schema(value_type = Vec<AvoidedWord>)]
-    pub avoid_allergens: Allergens,
+    pub avoid_allergens: Avoided,
     /// Place the order even if its dishes conflict with `avoid_allergens`. The decision is recorded.
     #[serde(default)]
     pub accept_allergen_conflicts: bool,
     /// For each dish in `items`, the allergens that only its guest avoids. Count a dish with a quantity that many times.
     /// This field and those below require rules version 11.
-    #[serde(default, deserialize_with = "read_avoided_by_item")]
+    #[serde(default)]
     #[schema(value_type = Vec<Vec<AvoidedWord>>)]
-    pub avoid_by_item: Vec<Allergens>,
+    pub avoid_by_item: Vec<Avoided>,
     /// Accept only these conflicts, as a refusal has listed them in `conflicts`. The decision is recorded.
     #[serde(default)]
     #[schema(value_type = Vec<Conflict>)]
@@ -91,8 +90,7 @@ impl NewOrderBody {
         let (ticket, ready_wall) = (self.ticket(), self.ready_at.map(|time| time.0));
         let handover = self.handover();
         let Self { items, note, priority, promise_ms, .. } = self;
-        let mut allergy = Allergy::default();
-        allergy.restate(&self.avoid_allergens, &items, &self.avoid_by_item);
+        let allergy = self.avoid_allergens.to_allergy(&items, &self.avoid_by_item);
         let shown_conflicts = self.accepted_conflicts;
         let accepts = self.accept_allergen_conflicts || !shown_conflicts.is_empty();
         let consent = (accepts && !allergy.is_empty()).then(|| sign_consent(asked));
@@ -300,29 +298,6 @@ pub async fn cancel(
     api.find_order_on_replica(&id, |_, _, _| None, closed).await?.or(|| unknown(&id))
 }
 
-/// `POST /v1/orders/{id}/collection`: marks a ready order as collected by the customer.
-///
-/// If a pizza is past its holding limit, the request fails with `order-state`. Decide its incident `holding_limit` instead.
-#[utoipa::path(
-    post,
-    path = "/v1/orders/{id}/collection",
-    operation_id = "collect_order",
-    tag = "orders",
-    params(("id" = IdText, Path, description = "Order ID, chosen by the client.")),
-    request_body = Option<Word>,
-    responses((status = 200, body = OrderView, description = "The order was collected.")),
-    extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::NotReady, Kind::OrderState, Kind::AllergenConflict, Kind::TimeLimit, Kind::Storage]))),
-)]
-pub async fn collect(
-    State(api): State<Api>,
-    requester: Requester,
-    Id(Existing(id)): Id<Existing<OrderId>>,
-    MaybeJson(said): MaybeJson<Word>,
-) -> Result<Answer<OrderView>, Problem> {
-    api.write(requester.audit_context(&said)?, Command::CollectOrder { order: id.clone() }).await?;
-    api.find_order_on_replica(&id, OrderView::open, |closed| api.describe_closed(closed)).await
-}
-
 impl Api {
     /// Returns an open or archived order, read with the given consistency. An order that the caller may not see is reported as unknown.
     pub(in crate::http) async fn find<T>(
@@ -378,8 +353,9 @@ impl Api {
 
     /// Builds the view of a closed order. The caller must not hold the kitchen's lock.
     pub(in crate::http) fn describe_closed(&self, archived: &ArchivedOrder) -> OrderView {
+        let now = self.node().now();
         self.node().with_kitchen(|kitchen| {
-            OrderView::archived(archived).with_lines(&archived.order, archived.pizzas.iter(), kitchen)
+            OrderView::archived(archived).with_lines(&archived.order, archived.pizzas.iter(), kitchen, now)
         })
     }
 

@@ -53,7 +53,8 @@ pub async fn show(
 /// `PUT /v1/recipes/{id}`: creates a recipe, or replaces it completely.
 ///
 /// Steps that are already in progress continue with the old version of the recipe. All later steps use the new version, even for pizzas
-/// that have already been started. The response lists likely mistakes as `warnings`.
+/// that have already been started. An allergen, a holding limit or a range of temperatures goes only if `remove_precautions` names it.
+/// The response lists likely mistakes as `warnings`.
 #[utoipa::path(
     put,
     path = "/v1/recipes/{id}",
@@ -90,16 +91,23 @@ pub async fn put(
     recipe.check_texts().map_err(|why| Problem::new(Kind::Invalid, why))?;
     recipe.reconcile_allergens(before.as_ref());
     recipe.fit_allergens_to(rules);
-    let (is_new, warnings) = (before.is_none(), brigade_menu::list_warnings(before.as_ref(), &recipe));
+    let is_new = before.is_none();
     if is_new && api.node().with_kitchen(|kitchen| kitchen.recipes().count()) >= DISHES_MAX {
         return Err(Problem::new(Kind::Invalid, format!("the menu has {DISHES_MAX} dishes: remove one first")));
     }
-    let describe = |before| changes(&RecipeView::of(&before), &RecipeView::of(&recipe), &["version"]);
-    let change = before.map_or("new".to_owned(), describe);
-    let reply =
-        api.write(AuditContext { change, ..requester.context_from_headers()? }, Command::PutRecipe { recipe }).await?;
-    let mut answer = api.read_now(|kitchen, _| kitchen.recipe(&id).map(RecipeView::of)).or(|| no_such(&id))?;
-    answer.body.warnings = warnings;
+    let describe = |before| changes(&RecipeView::of(before), &RecipeView::of(&recipe), &["version"]);
+    let change = before.as_ref().map_or("new".to_owned(), describe);
+    let reply = api
+        .write(
+            AuditContext { change, ..requester.context_from_headers()? },
+            Command::PutRecipe { recipe: recipe.clone() },
+        )
+        .await?;
+    let mut answer = api.read_now(|kitchen, _| kitchen.recipe(&id).cloned()).or(|| no_such(&id))?.map(|stored| {
+        let kept = brigade_menu::warn_of_kept([(&stored, &recipe)].into_iter());
+        let warnings = kept.into_iter().chain(brigade_menu::list_warnings(before.as_ref(), &stored)).collect();
+        RecipeView { warnings, ..RecipeView::of(&stored) }
+    });
     if reply != Reply::Unchanged && is_new {
         answer.status = axum::http::StatusCode::CREATED;
     }

@@ -16,7 +16,7 @@ use crate::headline::reach::write_cleared_prompt;
 pub use brigade_api::kitchen::incident::{AnswerView, DecisionWord, PlaceBody};
 
 brigade_api::define_incident_views! {
-    /// The dishes that have gained an allergen.
+    /// The dishes that have gained an allergen, or kept a precaution.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub recipes: Vec<String>,
     /// The guest's words that a person must read.
@@ -84,7 +84,7 @@ impl IncidentView {
             Question::WhereIsPizza { pizza }
             | Question::JudgePizza { pizza, .. }
             | Question::RemoveFromCounter { pizza } => self.pizza = Some(pizza.to_string()),
-            Question::ItemFails { order, pizza, .. } => {
+            Question::ItemFails { order, pizza, .. } | Question::BakeUnconfirmed { order, pizza } => {
                 (self.pizza, self.order) = (Some(pizza.to_string()), Some(order.to_string()));
             }
             Question::ClearLane { place } => {
@@ -101,6 +101,7 @@ impl IncidentView {
             | Question::PizzaFell { device }
             | Question::RobotInTheWay { robot: device, .. }
             | Question::ColdOven { device }
+            | Question::NoTemperature { device }
             | Question::Cleaning { device, .. }
             | Question::EmergencyStop { device, .. } => self.device = Some(device.to_string()),
             Question::DevicesUncontrolled { devices, .. } => {
@@ -130,6 +131,9 @@ impl IncidentView {
             Question::AllergenAdded(added) => {
                 self.recipes = added.recipes.iter().map(ToString::to_string).collect();
                 self.orders = added.orders.keys().map(ToString::to_string).collect();
+            }
+            Question::PrecautionKept(kept) => {
+                self.recipes = kept.by.iter().map(|list| list.recipe.to_string()).collect()
             }
             Question::AllergenRemoved(removed) => {
                 self.recipe = removed.from.first().map(|list| list.recipe.to_string())
@@ -169,6 +173,9 @@ fn kind(question: &Question) -> &'static str {
         Question::AllergyUnread { .. } => "allergy_unread",
         Question::AllergenServed { .. } => "allergen_served",
         Question::PizzaTakenOut { .. } => "pizza_taken_out",
+        Question::BakeUnconfirmed { .. } => "bake_unconfirmed",
+        Question::NoTemperature { .. } => "no_temperature",
+        Question::PrecautionKept(_) => "precaution_kept",
     }
 }
 
@@ -195,6 +202,8 @@ impl DecisionBody {
             (DecisionWord::Remake, None) => Some(Decision::Remake),
             (DecisionWord::WriteOff, None) => Some(Decision::WriteOff),
             (DecisionWord::Cleaned, None) => Some(Decision::Cleaned),
+            (DecisionWord::Keep, None) => Some(Decision::Keep),
+            (DecisionWord::Remove, None) => Some(Decision::Remove),
         }
     }
 }

@@ -8,6 +8,7 @@ use brigade_kitchen::handover::Destination;
 use brigade_kitchen::order::DiscardedPizza;
 use brigade_kitchen::orders::allergies::JudgedItem;
 use brigade_kitchen::orders::changes::UNDO_MS;
+use brigade_kitchen::orders::doubts::Doubt;
 use brigade_kitchen::{ArchivedOrder, Item, Kitchen, Millis, Order, OrderStatus, Pizza};
 use brigade_web::ticket::ItemAllergens;
 
@@ -17,7 +18,7 @@ use crate::names::{name_option, name_recipe, name_size};
 use super::pizza::PizzaView;
 use super::time::{rfc3339, until};
 use super::word;
-use super::words::{ClassicStatusWord, OrderStatusWord, PizzaStateWord, SourceWord, SpoiledWord};
+use super::words::{ClassicStatusWord, DoubtWord, OrderStatusWord, PizzaStateWord, SourceWord, SpoiledWord};
 
 pub use brigade_web::ticket::LineView;
 
@@ -40,6 +41,14 @@ brigade_api::define_order_views! {
     /// The guest's phone number.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub phone: String,
+    /// The reasons why the order may not leave the kitchen. Omitted if it has none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<DoubtWord>, required = false)]
+    pub doubts: Vec<&'static str>,
+    /// The guest's notes that a person must read before the hand-out. Send them back as `read_notes`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub unread_notes: Vec<String>,
 }
 
 impl OrderView {
@@ -48,16 +57,19 @@ impl OrderView {
         let pizzas = order.pizzas.iter().filter_map(|id| kitchen.pizza(*id));
         let mut view = Self::of(order, pizzas.clone().map(|p| PizzaView::of(p, now)).collect());
         view.promised_in_ms = Some(-order.measure_lateness(now));
-        view.with_lines(order, pizzas, kitchen)
+        view.with_lines(order, pizzas, kitchen, now)
     }
 
-    /// Adds the names of the items and the conflicts with the allergy, for which the kitchen's recipes are needed.
+    /// Adds the names of the items, the conflicts with the allergy and the doubts, for which the kitchen's recipes are needed.
     pub(in crate::http) fn with_lines<'a>(
         mut self,
         order: &Order,
-        pizzas: impl Iterator<Item = &'a Pizza>,
+        pizzas: impl Iterator<Item = &'a Pizza> + Clone,
         kitchen: &Kitchen,
+        now: Millis,
     ) -> Self {
+        self.doubts = kitchen.list_doubts(order, pizzas.clone(), now).iter().map(Doubt::as_str).collect();
+        self.unread_notes = kitchen.list_unread_notes(order).into_iter().cloned().collect();
         let judged = kitchen.judge_items(order, pizzas);
         let conflicts = judged.iter().flat_map(|own| &own.conflicts).cloned().collect();
         self.item_allergens =
@@ -113,6 +125,8 @@ impl OrderView {
             items: order.list_items(),
             lines: Vec::new(),
             allergy: None,
+            doubts: Vec::new(),
+            unread_notes: Vec::new(),
             item_allergens: Vec::new(),
             staff_notes: order.list_staff_notes(),
             destination: order.handover.destination,

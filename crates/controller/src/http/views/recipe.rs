@@ -1,7 +1,7 @@
 //! API representation of recipes. To update a recipe, a client reads the whole object, modifies it and writes it back.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use utoipa::openapi::{RefOr, Schema};
@@ -13,6 +13,7 @@ use brigade_kitchen::dish::{
     Allergens, Amounts, DishKind, FreeParams, Price, RecipeOption, RecipeSize, TemperatureRange,
 };
 use brigade_kitchen::ids::{AllergenId, IngredientId, OptionId};
+use brigade_kitchen::menu::Precaution;
 use brigade_kitchen::recipe::Gates;
 use brigade_kitchen::{Gate, Millis, Recipe, RecipeId};
 pub use brigade_menu::{AllSettings, SettingsBody};
@@ -42,6 +43,11 @@ brigade_api::define_recipe_bodies! {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(inline)]
     pub allergen_law: Option<Law>,
+    /// The precautions that the recipe may lose: `allergens/TAG`, `options/ID/allergens/TAG`, `holding_ms` or `bake_temp_c`. It keeps any
+    /// other, and staff are asked about that. No response has this field.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    #[schema(value_type = Vec<String>, required = false)]
+    pub remove_precautions: BTreeSet<Precaution>,
 }
 
 impl PartialSchema for RecipeView {
@@ -104,6 +110,7 @@ impl RecipeBody {
             free_of: show_free_of(recipe.free_of.as_ref(), recipe.allergens.is_empty() && !recipe.kind.is_pizza()),
             option_free_of: recipe.options.iter().filter_map(show_topping).collect(),
             allergen_law: recipe.allergen_law,
+            remove_precautions: BTreeSet::new(),
             gates: GatesBody { prep: gates.prep.into(), bake: gates.bake.into(), finish: gates.finish.into() },
         }
     }
@@ -139,6 +146,7 @@ impl RecipeBody {
             free_of: self.free_of.flatten(),
             option_free_of: self.option_free_of.into_iter().filter_map(|(id, own)| Some((id, own?))).collect(),
             allergen_law: self.allergen_law,
+            remove_precautions: self.remove_precautions,
             gates: Gates { prep: gates.prep.into(), bake: gates.bake.into(), finish: gates.finish.into() },
         }
     }

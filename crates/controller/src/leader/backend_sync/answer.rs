@@ -209,18 +209,24 @@ fn plan_with_allergies(
                 // If some replicas have not been upgraded yet, accept the order but drop its ticket details.
                 ticket: if supports_changes(kitchen) { a.ticket.clone() } else { Default::default() },
                 ready_wall: a.ready_wall,
+                is_restored: a.is_restored && kitchen.rules().settles_doubts(),
                 late_ms: a.late_ms.filter(|_| kitchen.rules().asks_about_overdue_orders()).unwrap_or(0),
                 receipt: Some(a.receipt.clone()).filter(|receipt| can_keep(receipt, kitchen)).unwrap_or_default(),
             })
         })
         .collect();
     let configuration = answer.configuration.as_ref();
-    let configuration = configuration.filter(|c| c.version > kitchen.meta().backend.configuration.version);
+    let standing = kitchen.meta().backend;
+    let configuration = configuration.filter(|c| c.version > standing.find_asked_version());
+    let list_steps = |configuration: &Configuration| match configuration.version == standing.configuration.version {
+        true => super::configuration::list_baseline_steps(kitchen, configuration),
+        false => super::configuration::list_steps(kitchen, configuration),
+    };
     // The change of a new order waits for the next response, because changes are proposed first.
     let changes =
         answer.changes.iter().filter(|change| orders.iter().all(|new| new.id.as_str() != change.order.as_str()));
     Plan {
-        configuration: configuration.map(|c| super::configuration::list_steps(kitchen, c)).unwrap_or_default(),
+        configuration: configuration.map(list_steps).unwrap_or_default(),
         changes: changes.filter_map(|change| plan_change(kitchen, change, allergies)).collect(),
         follow: follow(kitchen, answer, margin_ms, configuration, !orders.is_empty()),
         orders,

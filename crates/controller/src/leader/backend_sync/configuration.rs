@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use brigade_kitchen::backend::configuration::{RECIPE_BYTES_MAX, read_recipe, read_settings};
+use brigade_kitchen::backend::following::{Occasion, SentRecipe};
 use brigade_kitchen::backend::originals::{OriginalsChange, Part};
 use brigade_kitchen::{Command, Kitchen, MenuChange};
 use brigade_protocol::Id;
@@ -22,7 +23,11 @@ pub(super) fn list_steps(kitchen: &Kitchen, configuration: &Configuration) -> Ve
     let replaced = list_parts(configuration.recipes.keys(), configuration.settings.keys());
     let restored = list_parts(&configuration.restore_recipes, &configuration.restore_settings);
     let mut steps = track_originals(kitchen, &replaced, &restored);
-    let change = |(name, body)| Some((format!("recipe {name}"), change_recipe(kitchen, name, body).transpose()?));
+    let change = |(name, body)| {
+        let occasion =
+            if configuration.rolled_back_recipes.contains(name) { Occasion::Rollback } else { Occasion::Change };
+        Some((format!("recipe {name}"), change_recipe(kitchen, name, body, occasion).transpose()?))
+    };
     // A dish that leaves the menu gets the corrections of its toppings only once it has left.
     let (removed, stored): (Vec<_>, Vec<_>) = configuration.recipes.iter().partition(|(_, body)| body.is_null());
     steps.extend(removed.into_iter().chain(stored).filter_map(change));
@@ -60,16 +65,33 @@ fn track_originals(kitchen: &Kitchen, replaced: &BTreeSet<Part>, restored: &BTre
     keep.chain(forget).map(|change| ("originals".to_owned(), Ok(Command::ChangeOriginals(change)))).collect()
 }
 
-/// Returns the command that updates a recipe, or removes the recipe if `body` is null. Returns None if asked to remove a recipe that is not
-/// on the menu.
-fn change_recipe(kitchen: &Kitchen, name: &Id, body: &serde_json::Value) -> Result<Option<Command>, String> {
-    let command = if body.is_null() {
-        let Some(known) = kitchen.recipes().find(|recipe| recipe.id.as_str() == name.as_str()) else { return Ok(None) };
-        Command::ChangeMenu(MenuChange::RemoveRecipe { recipe: known.id.clone() })
-    } else {
-        let mut recipe = read_recipe(name.as_str(), body).map_err(|fault| fault.why)?;
-        recipe.fit_allergens_to(kitchen.rules());
-        Command::PutRecipe { recipe }
+/// Returns the commands that tell the kitchen which recipes it has applied under older rules.
+pub(super) fn list_baseline_steps(kitchen: &Kitchen, configuration: &Configuration) -> Vec<Step> {
+    let note = |(name, body)| {
+        Some((format!("recipe {name}"), Ok(change_recipe(kitchen, name, body, Occasion::Baseline).ok()??)))
+    };
+    configuration.recipes.iter().filter_map(note).collect()
+}
+
+/// Returns the command that updates a recipe, or removes the recipe if `body` is null. Returns None if there is nothing to do.
+fn change_recipe(
+    kitchen: &Kitchen,
+    name: &Id,
+    body: &serde_json::Value,
+    occasion: Occasion,
+) -> Result<Option<Command>, String> {
+    let mut recipe =
+        (!body.is_null()).then(|| read_recipe(name.as_str(), body)).transpose().map_err(|fault| fault.why)?;
+    recipe.iter_mut().for_each(|recipe| recipe.fit_allergens_to(kitchen.rules()));
+    let Ok(id) = name.to_string().try_into() else { return Ok(None) };
+    let command = match recipe {
+        _ if kitchen.rules().follows_recipes() => {
+            let sent = SentRecipe { id, recipe: recipe.map(Box::new), occasion };
+            return Ok(kitchen.is_news(&sent).then_some(Command::FollowRecipe(sent)));
+        }
+        Some(recipe) => Command::PutRecipe { recipe },
+        None if kitchen.recipe(&id).is_some() => Command::ChangeMenu(MenuChange::RemoveRecipe { recipe: id }),
+        None => return Ok(None),
     };
     check_rules(kitchen, command).map(Some)
 }

@@ -84,7 +84,7 @@ pub fn of(kitchen: &Kitchen, now: Millis, what: RequestContent) -> ExchangeReque
     ExchangeRequest {
         held: held.collect(),
         outcomes,
-        configuration: meta.backend.configuration.version,
+        configuration: meta.backend.find_asked_version(),
         configuration_refused: meta.backend.configuration.refused.clone(),
         ..ExchangeRequest::new(series(kitchen), now, kitchen.feed().next().map_or(meta.feed_last + 1, |o| o.number))
     }

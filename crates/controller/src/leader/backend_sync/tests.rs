@@ -63,6 +63,7 @@ fn assignment(order: &str, number: u64) -> Assignment {
         ticket: Default::default(),
         ready_wall: None,
         late_ms: None,
+        is_restored: false,
         receipt: String::new(),
     }
 }
@@ -146,6 +147,26 @@ fn plan_reports_invalid_configuration_as_error() {
     let fine: Vec<(&str, bool)> = plan.configuration.iter().map(|(name, c)| (name.as_str(), c.is_ok())).collect();
     assert_eq!(fine, [("recipe calzone", true), ("recipe wrong", false), ("settings", true)]);
     assert_eq!(plan.follow.and_then(|f| f.configuration).map(|c| c.version), Some(3));
+}
+
+#[test]
+fn kitchen_learns_its_applied_recipes_once_after_switch_of_rules() {
+    use brigade_kitchen::backend::following::Occasion;
+
+    let mut scene = Scene::new();
+    let recipes = [("cola".parse().unwrap(), serde_json::json!({ "kind": "side", "title": "Cola" }))];
+    let configuration = Configuration { version: 3, recipes: recipes.into(), ..Configuration::default() };
+    let answer = ExchangeAnswer { configuration: Some(configuration), ..answer(vec![]) };
+    scene.follow(plan(&scene.kitchen, &answer, 0));
+    scene.apply(Command::RaiseRules { to: brigade_kitchen::Rules::NEWEST });
+    assert_eq!(of(&scene.kitchen, 2_000, RequestContent::Held).configuration, 2);
+    let baseline = plan(&scene.kitchen, &answer, 0);
+    assert!(
+        matches!(&baseline.configuration[..], [(_, Ok(Command::FollowRecipe(sent)))] if sent.occasion == Occasion::Baseline)
+    );
+    scene.follow(baseline);
+    assert_eq!(of(&scene.kitchen, 2_000, RequestContent::Held).configuration, 3);
+    assert!(plan(&scene.kitchen, &answer, 0).configuration.is_empty());
 }
 
 #[test]

@@ -4,3 +4,4 @@ pub mod belt;
 pub mod ceiling;
 pub mod programs;
 pub(super) mod temperature;
+pub(super) mod thermometer;

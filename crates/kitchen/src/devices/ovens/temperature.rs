@@ -1,5 +1,5 @@
-//! Keeps pizzas out of cold ovens, and fails a bake at the wrong temperature. An oven that reports no temperature is assumed to be right.
-//! Since rules version 8.
+//! Keeps pizzas out of cold ovens, and fails a bake at the wrong temperature. `thermometer` handles an oven that stops
+//! reporting its temperature. Since rules version 8.
 
 use crate::devices::health::discipline;
 use crate::dish::{BAKE_C_MAX, BAKE_C_MIN};

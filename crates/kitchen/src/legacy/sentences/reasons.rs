@@ -73,6 +73,7 @@ pub(crate) fn word_ending(ending: &Ending) -> Option<String> {
         Ending::OrderClosed => "the order was closed".to_owned(),
         Ending::RobotClear => "the robot reports that it is out of the way".to_owned(),
         Ending::RobotSentHome => "the stopped robot was sent home".to_owned(),
+        Ending::BakeConfirmed => "the oven has confirmed the bake after all".to_owned(),
         Ending::RobotSent => "a robot was sent instead".to_owned(),
         _ => return None,
     })

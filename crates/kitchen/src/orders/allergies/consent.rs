@@ -33,7 +33,7 @@ fn check_items(
         is_refused |= made.is_none() && !conflicts.iter().all(is_covered);
         named.extend(conflicts.into_iter().filter(|_| made.is_none() || kitchen.rules().doubts_unstated()));
     }
-    if is_refused { refuse_conflicts(named, false) } else { Ok(()) }
+    if is_refused { Err(refuse_conflicts(named, false)) } else { Ok(()) }
 }
 
 /// Refuses a local order whose conflicts its caller does not accept.

@@ -1,6 +1,6 @@
 //! A guest's allergy. No order leaves the kitchen with a conflict, unless staff have accepted it. Since rules version 10.
 //!
-//! Conflicts are computed, never stored with the order. `check_hand_out` therefore holds even if a question is missing or has expired.
+//! Conflicts are computed, never stored with the order. They are among its doubts (`orders::doubts`).
 
 mod additions;
 mod consent;
@@ -15,8 +15,8 @@ pub use contents::{AllergenRemarks, JudgedItem};
 pub(super) use additions::note_contents;
 pub(crate) use additions::{note_recipe, spread_added_allergens};
 pub(super) use consent::{check_edit, check_new_order, record_consent, restate_allergy};
-pub(super) use notes::keep_staff_note;
 pub(crate) use notes::{follow_notes, settle_words};
+pub(super) use notes::{keep_staff_note, read_notes};
 pub(crate) use questions::{check_decision, follow_decision, review_allergies};
 
 use std::collections::BTreeSet;
@@ -25,7 +25,7 @@ use super::counter;
 use crate::allergens::{Allergy, Conflict};
 use crate::message::Denial;
 use crate::order::RemakeRequest;
-use crate::{Archive, ArchivedOrder, Event, Kitchen, Order, OrderId, RecipeId, Refusal, legacy};
+use crate::{Archive, ArchivedOrder, Event, Kitchen, Order, OrderId, Pizza, RecipeId, Refusal, legacy};
 
 /// Maximum number of conflicts in a refusal or a question, so that its row stays small. A later question names the others.
 const NAMED_MAX: usize = 50;
@@ -51,26 +51,25 @@ impl Pending {
     }
 }
 
-fn list_undecided(kitchen: &Kitchen, ArchivedOrder { order, pizzas }: &ArchivedOrder) -> BTreeSet<Conflict> {
-    let mut conflicts = kitchen.list_conflicts(order, pizzas);
-    conflicts.retain(|conflict| !kitchen.is_accepted(&order.allergy, conflict));
-    conflicts
-}
-
-fn refuse_conflicts(conflicts: BTreeSet<Conflict>, is_hand_out: bool) -> Result<(), Denial> {
-    let conflicts: BTreeSet<_> = conflicts.into_iter().take(NAMED_MAX).collect();
-    if conflicts.is_empty() { Ok(()) } else { Err(Refusal::AllergenConflict { conflicts, is_hand_out }.into()) }
-}
-
-/// Refuses to hand out an order that has a conflict, and has staff asked again if their question has expired.
-pub(super) fn check_hand_out(kitchen: &mut Kitchen, ready: &mut ArchivedOrder) -> Result<(), Denial> {
-    kitchen.scratch.allergies.request_review(&ready.order);
-    kitchen.update_allergens(ready);
-    refuse_conflicts(list_undecided(kitchen, ready), true)?;
-    if ready.order.allergy.unread.is_empty() {
-        return Ok(());
+impl Kitchen {
+    /// Returns the conflicts of an order that nobody has accepted.
+    pub(super) fn list_undecided<'a>(
+        &self,
+        order: &Order,
+        pizzas: impl IntoIterator<Item = &'a Pizza>,
+    ) -> BTreeSet<Conflict> {
+        let mut conflicts = self.list_conflicts(order, pizzas);
+        conflicts.retain(|conflict| !self.is_accepted(&order.allergy, conflict));
+        conflicts
     }
-    Err(Refusal::AllergyUnread { order: ready.order.id.clone() }.into())
+}
+
+fn list_undecided(kitchen: &Kitchen, ArchivedOrder { order, pizzas }: &ArchivedOrder) -> BTreeSet<Conflict> {
+    kitchen.list_undecided(order, pizzas)
+}
+
+pub(super) fn refuse_conflicts(conflicts: BTreeSet<Conflict>, is_hand_out: bool) -> Denial {
+    Refusal::AllergenConflict { conflicts: conflicts.into_iter().take(NAMED_MAX).collect(), is_hand_out }.into()
 }
 
 /// Adds allergens and decisions to an order that has not been handed out. Returns true if any was new.

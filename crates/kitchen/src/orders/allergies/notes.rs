@@ -1,14 +1,14 @@
-//! Reads the guest's notes, and asks staff about the words that are not understood. Since rules version 11.
+//! Finds the notes that may be about an allergy, and asks staff to read them at once. Since rules version 11.
 
 use std::collections::BTreeSet;
 
-use crate::allergens::Allergy;
+use crate::allergens::{Allergy, Statement, words};
 use crate::incident::Subject;
 use crate::message::Ending;
 use crate::order::RemakeRequest;
 use crate::orders::counter::{self, holding};
 use crate::orders::intake::changes;
-use crate::{Archive, Incident, Kitchen, Order, OrderId, Question, people};
+use crate::{Archive, ArchivedOrder, Incident, Item, Kitchen, Order, OrderId, Question, legacy, people};
 
 /// Maximum number of texts in a question, so that its row stays small. A later question has the others.
 const TEXTS_MAX: usize = 3;
@@ -18,31 +18,54 @@ impl Order {
     pub fn list_staff_notes(&self) -> Vec<String> {
         self.allergy.staff_notes.iter().filter(|note| **note != self.note).cloned().collect()
     }
+}
 
-    /// Brings the allergy up to date with the items and the notes. Words that were once read stay, whatever becomes of their note.
-    fn follow_notes(&mut self) {
-        let items = self.list_items();
-        if self.allergy == Allergy::default() && self.note.is_empty() && items.iter().all(|item| item.note.is_empty()) {
-            return;
-        }
-        self.allergy.align(&items);
-        self.allergy.read_notes(&self.note, &items);
+/// Adds what a note and the notes of `items` say about an allergy.
+pub(in crate::orders) fn read_notes(kitchen: &Kitchen, allergy: &mut Allergy, note: &str, items: &[Item]) {
+    if !kitchen.rules().settles_doubts() {
+        return legacy::notes::read_notes(allergy, note, items);
     }
+    allergy.read_notes(note, items);
+    // "No nuts" may be a taste, so nothing is recorded. But staff must know before a dish with nuts is cooked.
+    let concerns = |text: &str, items: &[Item]| {
+        let named = Allergy::new(words::find_named(text));
+        !named.is_empty()
+            && items.iter().any(|item| !kitchen.list_item_conflicts(&named, item, Statement::default()).is_empty())
+    };
+    let of_items = items.iter().map(|item| (item.note.as_str(), std::slice::from_ref(item)));
+    let mut found = Allergy::default();
+    found.unread.extend(
+        of_items.chain([(note, items)]).filter(|(text, items)| concerns(text, items)).map(|(text, _)| text.to_owned()),
+    );
+    allergy.merge(&found);
+}
+
+/// Returns the order's allergy as its items and notes now give it. Words that were once read stay, whatever becomes of their note.
+fn update_allergy(kitchen: &Kitchen, order: &Order) -> Allergy {
+    let items = order.list_items();
+    let mut allergy = order.allergy.clone();
+    if allergy != Allergy::default() || !order.note.is_empty() || items.iter().any(|item| !item.note.is_empty()) {
+        allergy.align(&items);
+        read_notes(kitchen, &mut allergy, &order.note, &items);
+    }
+    allergy
 }
 
 pub(crate) fn follow_notes(kitchen: &mut Kitchen, id: &OrderId, archive: &dyn Archive) {
     if !kitchen.rules().reads_notes() {
         return;
     }
-    if let Some(order) = kitchen.orders.get_mut(id) {
-        return order.follow_notes();
+    let allergy = match kitchen.orders.get(id) {
+        Some(order) => Some(update_allergy(kitchen, order)),
+        None => counter::find_ready(kitchen, id, archive)
+            .and_then(|ready| Some(update_allergy(kitchen, &ready.order)).filter(|new| *new != ready.order.allergy)),
+    };
+    let Some(allergy) = allergy else { return };
+    // Staff are asked while the dishes can still be changed.
+    if !allergy.is_empty() && kitchen.rules().settles_doubts() {
+        kitchen.scratch.allergies.orders.insert(id.clone());
     }
-    let Some(mut order) = counter::find_ready(kitchen, id, archive).map(|ready| ready.order) else { return };
-    let before = order.allergy.clone();
-    order.follow_notes();
-    if order.allergy != before {
-        counter::update_order(kitchen, id, archive, |own| own.allergy = order.allergy);
-    }
+    counter::update_order(kitchen, id, archive, |order| order.allergy = allergy);
 }
 
 /// Returns the allergy that keeps a note which staff wrote, and which the backend has just replaced.
@@ -82,10 +105,10 @@ pub(crate) fn settle_words(
     word: &RemakeRequest,
     archive: &dyn Archive,
 ) {
-    let wall = kitchen.wall();
-    counter::update_order(kitchen, id, archive, |order| {
-        order.allergy.settle_words(words, &word.actor, &word.reason, wall);
-        order.follow_notes();
-    });
+    if let Some(ArchivedOrder { mut order, .. }) = counter::copy_waiting(kitchen, id, archive) {
+        order.allergy.settle_words(words, &word.actor, &word.reason, kitchen.wall());
+        let allergy = update_allergy(kitchen, &order);
+        counter::update_order(kitchen, id, archive, |order| order.allergy = allergy);
+    }
     changes::finish_order_change(kitchen, id, None);
 }

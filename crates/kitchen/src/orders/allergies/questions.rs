@@ -102,8 +102,11 @@ pub(crate) fn follow_decision(
     if *decision == Decision::HandOut {
         accept_conflicts(kitchen, id, conflicts.clone(), word, archive);
         changes::finish_order_change(kitchen, id, None);
-        // The order stays if it is not READY, or if another question holds it back.
-        return drop(placing::collect_order(kitchen, id, archive));
+        // The guest of an order that was not READY has yet to be called. Another doubt may also hold the order back.
+        if waiting.order.status == OrderStatus::Ready {
+            drop(placing::collect_order(kitchen, id, archive));
+        }
+        return;
     }
     let order = &waiting.order;
     let is_remade = *decision == Decision::Remake;

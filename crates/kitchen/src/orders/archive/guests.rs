@@ -107,7 +107,8 @@ fn erase_order(kitchen: &mut Kitchen, order: &Order, is_requested: bool, archive
     let closed = counter::find_closed(kitchen, &order.id, archive).filter(|_| !kitchen.needs_guest(order));
     let erased = closed.and_then(|closed| erase_guest(&closed).ok());
     let mut erased = erased.ok_or_else(|| changes::refuse(order, Hint::GuestStillNeeded))?;
-    erased.order.is_erased |= is_requested;
+    // An older order that is still open holds `erased_upto` back, so an expired order must say for itself that its allergy is gone.
+    erased.order.is_erased |= is_requested || kitchen.rules().settles_doubts();
     counter::store_closed(kitchen, &erased);
     kitchen.incidents.erase_guest_of(&order.id);
     Ok(())

@@ -61,6 +61,9 @@ fn delete_postponed_order(kitchen: &mut Kitchen, archive: &dyn Archive) {
     if find_oldest_order(kitchen, archive).is_some_and(|(oldest, _)| oldest < closed) {
         return;
     }
+    if is_reopened(kitchen, &id) {
+        return;
+    }
     kitchen.orders.deleted += 1;
     // If the order was returned to the backend and then assigned again, the archive may hold a newer row under the same ID.
     let current = archived_order(archive, &id).filter(|archived| archived.order.number == number);
@@ -68,6 +71,11 @@ fn delete_postponed_order(kitchen: &mut Kitchen, archive: &dyn Archive) {
     status_index::remove_order(kitchen, current.map_or(OrderStatus::Returned, |it| it.order.status), number);
     let keys = [key, archive_number_key(number)].into_iter().chain(is_current.then(|| archive_key(&id)));
     kitchen.scratch.archive.extend(keys.map(|key| Row { key, value: None }));
+}
+
+/// An order that is being remade is written to the archive again, so it can be deleted only afterwards.
+fn is_reopened(kitchen: &Kitchen, id: &OrderId) -> bool {
+    kitchen.rules().spares_repeated_orders() && kitchen.orders.get(id).is_some_and(|order| order.reopened.is_some())
 }
 
 fn find_oldest_order(kitchen: &Kitchen, archive: &dyn Archive) -> Option<(u64, Option<OrderId>)> {
@@ -81,6 +89,9 @@ fn delete_oldest_order(kitchen: &mut Kitchen, archive: &dyn Archive) {
     let Some((number, id)) = has_too_many_orders(kitchen).then(|| find_oldest_order(kitchen, archive)).flatten() else {
         return;
     };
+    if id.as_ref().is_some_and(|id| is_reopened(kitchen, id)) {
+        return;
+    }
     let archived = id.as_ref().and_then(|id| archived_order(archive, id));
     if archived.as_ref().is_some_and(|archived| archived.order.ready_wall.is_some()) {
         kitchen.orders.deleted_upto = number;
@@ -94,6 +105,8 @@ fn delete_oldest_order(kitchen: &mut Kitchen, archive: &dyn Archive) {
     kitchen.orders.deleted += 1;
     kitchen.orders.deleted_upto = number;
     let current = archived.filter(|archived| archived.order.number == number);
+    // The row under this ID may be that of a later assignment.
+    let id = id.filter(|_| current.is_some() || !kitchen.rules().spares_repeated_orders());
     status_index::remove_order(kitchen, current.map_or(OrderStatus::Returned, |it| it.order.status), number);
     kitchen.scratch.archive.push(Row { key: archive_number_key(number), value: None });
     kitchen.scratch.archive.extend(id.map(|id| Row { key: archive_key(&id), value: None }));

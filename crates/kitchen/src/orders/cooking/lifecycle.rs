@@ -99,7 +99,7 @@ pub(crate) fn apply_pizza_input(kitchen: &mut Kitchen, id: PizzaId, input: Input
         let packed = kitchen.orders.get(&order).zip(kitchen.pizzas.get(&id));
         holding::watch_pizzas(
             kitchen,
-            packed.and_then(|(order, pizza)| holding::describe_packed(kitchen, order, pizza)),
+            packed.and_then(|(order, pizza)| holding::describe_watched(kitchen, order, pizza)),
         );
     }
     kitchen.event(Event::PizzaChanged { pizza: id, order: order.clone(), from, to: next });

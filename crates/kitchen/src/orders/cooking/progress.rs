@@ -89,6 +89,10 @@ impl Pizzas {
         });
     }
 
+    pub(crate) fn doubt_heat(&mut self, id: PizzaId) {
+        self.change(id, |pizza| pizza.is_heat_unknown = true);
+    }
+
     pub(crate) fn note_seen_baked(&mut self, id: PizzaId) {
         self.change(id, |pizza| pizza.was_seen_baked = true);
     }

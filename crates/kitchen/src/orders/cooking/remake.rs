@@ -85,6 +85,12 @@ fn reject_pizza(kitchen: &mut Kitchen, id: PizzaId, verdict: &Verdict, archive: 
     Ok(Reply::Done)
 }
 
+/// Like `reject_pizzas`, for boxes that the person takes away, so that no second incident has to ask for that.
+pub(in crate::orders) fn reject_boxes(kitchen: &mut Kitchen, order: &OrderId, pizzas: &[PizzaId], verdict: &Verdict) {
+    pizzas.iter().for_each(|id| kitchen.pizzas.set_custody(*id, crate::Custody::None));
+    reject_pizzas(kitchen, order, pizzas, verdict);
+}
+
 /// Throws away pizzas of an open order, and records who decided that.
 pub(in crate::orders) fn reject_pizzas(kitchen: &mut Kitchen, order: &OrderId, pizzas: &[PizzaId], verdict: &Verdict) {
     let pizzas: Vec<PizzaId> = pizzas.iter().copied().filter(|id| kitchen.pizzas.contains(id)).collect();

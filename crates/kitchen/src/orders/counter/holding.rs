@@ -13,8 +13,7 @@ use crate::orders::intake::identity;
 use crate::orders::intake::placing::{self, archived_order};
 use crate::table::{Table, owns_rows};
 use crate::{
-    Archive, Custody, Decision, DiscardReason, Kitchen, Millis, Order, OrderId, Pizza, PizzaId, Question, people,
-    schedule,
+    Archive, Decision, DiscardReason, Kitchen, Millis, Order, OrderId, Pizza, PizzaId, Question, people, schedule,
 };
 
 /// Time after which an unanswered incident is closed. Otherwise, incidents for uncollected orders would accumulate.
@@ -53,9 +52,21 @@ pub(crate) struct Holding {
 
 owns_rows!(Holding, PizzaId, Packed);
 
-/// Returns the row for a packed pizza, or None if its recipe has no limit.
-pub(in crate::orders) fn describe_packed(kitchen: &Kitchen, order: &Order, pizza: &Pizza) -> Option<(PizzaId, Packed)> {
-    let limit_ms = kitchen.recipes.get(&pizza.recipe)?.holding_ms?;
+/// Returns the row for a packed pizza whose recipe states a limit. The default limit is asked about only when the order is to leave,
+/// because a kitchen that records no hand-outs would otherwise get a question for every order.
+pub(in crate::orders) fn describe_watched(
+    kitchen: &Kitchen,
+    order: &Order,
+    pizza: &Pizza,
+) -> Option<(PizzaId, Packed)> {
+    kitchen.recipes.get(&pizza.recipe)?.holding_ms?;
+    describe_packed(kitchen, order, pizza)
+}
+
+/// Returns the row for a packed pizza, or None if it has no limit.
+pub(super) fn describe_packed(kitchen: &Kitchen, order: &Order, pizza: &Pizza) -> Option<(PizzaId, Packed)> {
+    let default_ms = kitchen.rules().limits_all_holding().then_some(crate::recipe::HOLDING_MS);
+    let limit_ms = kitchen.recipes.get(&pizza.recipe)?.holding_ms.or(default_ms)?;
     // The clock starts when the box is closed, not when the last verdict arrives.
     let packing = pizza.history.iter().rfind(|past| past.job == crate::Job::Finish);
     let (at, wall) = packing.map_or((pizza.since, kitchen.wall()), |past| (past.ended_at, past.ended_wall));
@@ -158,8 +169,6 @@ pub(crate) fn follow_holding_decision(
     if let Some(ready) = archived_order(archive, order).filter(|_| !kitchen.orders.contains(order)) {
         reopening::reopen_order(kitchen, ready);
     }
-    // The person who answered takes the boxes away, so no second incident has to ask for that.
-    pizzas.iter().for_each(|id| kitchen.pizzas.get_mut(id).into_iter().for_each(|pizza| pizza.custody = Custody::None));
     let verdict = Verdict { reason: DiscardReason::Stale, is_remade: *decision == Decision::Remake, word };
-    remake::reject_pizzas(kitchen, order, pizzas, &verdict);
+    remake::reject_boxes(kitchen, order, pizzas, &verdict);
 }

@@ -1,39 +1,41 @@
 //! Lets a pizza that is past its holding limit leave only by a person's decision, and records that it did. Since rules version 9.
 
 use super::holding::{self, Packed};
-use crate::message::{Denial, Hint};
 use crate::order::RemakeRequest;
 use crate::orders::food_safety;
-use crate::orders::intake::changes;
-use crate::{Archive, ArchivedOrder, Kitchen, Millis, Order, OrderId, Pizza, PizzaId};
+use crate::{Archive, ArchivedOrder, Kitchen, Millis, Order, OrderId, Pizza, PizzaId, PizzaState};
 
-/// Returns the pizzas of a READY order that are past their limit.
-fn list_expired<'o>(kitchen: &Kitchen, ready: &'o ArchivedOrder) -> Vec<(&'o Pizza, Packed)> {
-    let pizzas = ready.pizzas.iter().filter(|_| kitchen.rules().records_late_hand_outs());
-    let packed = pizzas.filter_map(|pizza| Some((pizza, find_packed(kitchen, &ready.order, pizza)?)));
-    packed.filter(|(_, packed)| packed.measure_left_ms(kitchen) == 0).collect()
+/// Returns the row of a packed pizza that is past its limit at the kitchen time `now`.
+fn find_expired(kitchen: &Kitchen, order: &Order, pizza: &Pizza, now: Millis) -> Option<Packed> {
+    let is_limited = kitchen.rules().records_late_hand_outs() && pizza.state == PizzaState::Packed;
+    let packed = is_limited.then(|| find_packed(kitchen, order, pizza))??;
+    (packed.measure_left_ms(kitchen) <= now.saturating_sub(kitchen.now())).then_some(packed)
 }
 
-/// A pizza has no row if its question has expired, or if its limit was set after it was packed.
+/// A pizza has no row if its question has expired, or if its recipe stated no limit when it was packed.
 fn find_packed(kitchen: &Kitchen, order: &Order, pizza: &Pizza) -> Option<Packed> {
     kitchen.holding.get(&pizza.id).cloned().or_else(|| Some(holding::describe_packed(kitchen, order, pizza)?.1))
 }
 
-/// Refuses to hand out a pizza past its limit without a decision, and otherwise records it.
-///
-/// Unlike other refusals, this one may change the state: it has the question asked again, because staff could otherwise never decide.
-pub(in crate::orders) fn record_hand_out(kitchen: &mut Kitchen, ready: &ArchivedOrder) -> Result<(), Denial> {
-    let expired = list_expired(kitchen, ready);
-    if let Some((pizza, _)) = expired.iter().find(|(_, packed)| packed.release.is_none()) {
-        let unwatched = expired.iter().filter(|(pizza, _)| !kitchen.holding.contains(&pizza.id));
-        holding::watch_pizzas(kitchen, unwatched.map(|(pizza, packed)| (pizza.id, packed.clone())).collect::<Vec<_>>());
-        return Err(changes::refuse(&ready.order, Hint::PastHoldingLimit { pizza: pizza.id }));
-    }
-    for (pizza, packed) in expired {
-        food_safety::record_late_hand_out(kitchen, &ready.order, pizza, &packed);
+/// Returns true if a pizza is past its limit, and nobody has decided to serve it.
+pub(in crate::orders) fn needs_release(kitchen: &Kitchen, order: &Order, pizza: &Pizza, now: Millis) -> bool {
+    find_expired(kitchen, order, pizza, now).is_some_and(|packed| packed.release.is_none())
+}
+
+/// Has staff asked about the pizzas that are past their limit, and have no row.
+pub(in crate::orders) fn watch_expired(kitchen: &mut Kitchen, order: &Order, pizzas: &[Pizza]) {
+    let unwatched = pizzas.iter().filter(|pizza| !kitchen.holding.contains(&pizza.id));
+    let expired = unwatched.filter_map(|pizza| Some((pizza.id, find_expired(kitchen, order, pizza, kitchen.now())?)));
+    holding::watch_pizzas(kitchen, expired.collect::<Vec<_>>());
+}
+
+/// Records the pizzas that leave after their limit.
+pub(in crate::orders) fn record_hand_out(kitchen: &mut Kitchen, ArchivedOrder { order, pizzas }: &ArchivedOrder) {
+    for pizza in pizzas {
+        let Some(packed) = find_expired(kitchen, order, pizza, kitchen.now()) else { continue };
+        food_safety::record_late_hand_out(kitchen, order, pizza, &packed);
         crate::journal::note_late_hand_out(kitchen, pizza, packed.release);
     }
-    Ok(())
 }
 
 /// Notes a person's decision that these pizzas may go to the guest.

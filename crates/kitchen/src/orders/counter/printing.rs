@@ -1,6 +1,6 @@
 //! Queues a label for each packed pizza, until the printer has printed it. Since rules version 11.
 //!
-//! A printer can't say which label it has printed last. Each try is therefore recorded first, and every later one prints a marked copy.
+//! A printer can't say which label it has printed last. Each try is therefore recorded first, and a second one prints a marked copy.
 
 use std::collections::VecDeque;
 
@@ -24,6 +24,10 @@ pub enum PrinterFault {
     Paused,
     /// It reports another fault, or does not finish a label.
     Stuck,
+    /// It peels its labels, and prints the next only once a person has taken the last. This and the next exist since rules version 12.
+    LabelWaits,
+    /// Its labels are shorter than the picture, so they would lack the allergens.
+    ShortLabel,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -7,7 +7,6 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::dish::{Allergens, Amounts};
-use crate::orders::intake::placing;
 use crate::orders::order::Waiting;
 use crate::orders::{Orders, allergies};
 use crate::{Item, Kitchen, Order, OrderId, Recipe, backend};
@@ -112,7 +111,7 @@ pub(crate) fn finish_orders_without_pizzas(kitchen: &mut Kitchen) {
     let is_due = |order: &&Order| !order.is_scheduled && !may_have_moved(order);
     for (id, waiting) in orders.filter(is_due).map(|order| (order.id.clone(), order.waiting())).collect::<Vec<_>>() {
         match waiting {
-            Waiting::ToBegin => placing::end_order(kitchen, &id, crate::OrderStatus::Ready, None),
+            Waiting::ToBegin => crate::orders::doubts::finish_order(kitchen, &id),
             Waiting::ToBeAnnounced => backend::announce_start(kitchen, &id),
             Waiting::ToBeCleared | Waiting::ToBeConfirmed => {}
         }

@@ -124,6 +124,7 @@ pub(crate) fn is_about(incident: &Incident, id: PizzaId) -> bool {
         | Question::RemoveFromCounter { pizza }
         | Question::SlotDisputed { pizza, .. }
         | Question::PizzaTakenOut { pizza, .. }
+        | Question::BakeUnconfirmed { pizza, .. }
         | Question::RemoveFromOven { pizza, .. } => *pizza == id,
         Question::HoldingLimit { pizzas, .. } => pizzas.contains(&id),
         Question::ClearLane { .. }
@@ -141,6 +142,8 @@ pub(crate) fn is_about(incident: &Incident, id: PizzaId) -> bool {
         | Question::MenuRestored { .. }
         | Question::RobotInTheWay { .. }
         | Question::ColdOven { .. }
+        | Question::NoTemperature { .. }
+        | Question::PrecautionKept(_)
         | Question::OrderOverdue { .. }
         | Question::NoOven(_)
         | Question::Cleaning { .. }
@@ -287,6 +290,9 @@ fn incident(incident: &Incident) -> String {
         Question::AllergyUnread { .. } => "allergy-unread",
         Question::AllergenServed { .. } => "allergen-served",
         Question::PizzaTakenOut { .. } => "taken-out-by-hand",
+        Question::BakeUnconfirmed { .. } => "bake-unconfirmed",
+        Question::NoTemperature { .. } => "no-temperature",
+        Question::PrecautionKept(_) => "precaution-kept",
     };
     let Some(answer) = &incident.answer else { return format!("{} {question}: open", incident.id) };
     let by = if answer.actor.is_empty() { String::new() } else { format!(" by {}", answer.actor) };

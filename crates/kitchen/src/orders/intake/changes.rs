@@ -12,9 +12,9 @@ use super::{identity, later, opening, placing};
 use crate::feed::News;
 use crate::message::{Denial, Hint, Message, OrderReason};
 use crate::order::archive_key;
-use crate::orders::allergies;
 use crate::orders::cooking::lifecycle;
 use crate::orders::counter::{self, holding, sides};
+use crate::orders::{allergies, doubts};
 use crate::placing::archived_order;
 use crate::rows::encode;
 use crate::ticket::{OrderDetails, are_same_items};
@@ -46,6 +46,8 @@ pub enum OrderChange {
     CancelPizza { pizza: PizzaId },
     /// Reverts a COLLECTED order to READY.
     UndoCollection,
+    /// Records that a person has read the guest's notes, or has asked about allergies. Since rules version 12.
+    Confirm(doubts::Confirmation),
 }
 
 /// A record of the changes to an order's items.
@@ -107,6 +109,7 @@ pub(crate) fn change_order(
         }
         OrderChange::CancelPizza { pizza } => cancel_pizza(kitchen, &order, *pizza, archive),
         OrderChange::UndoCollection => return undo_collection(kitchen, &order, archive),
+        OrderChange::Confirm(confirmation) => return doubts::confirm_order(kitchen, &order, confirmation, archive),
     }?;
     if reply == Reply::Done {
         allergies::follow_notes(kitchen, id, archive);
@@ -137,7 +140,13 @@ fn edit_for_backend(
     // The guest has the allergy, and has written their words, even if the rest of the edit is refused.
     let mut allergy = edit.allergy.clone();
     if result.is_err() && kitchen.rules().reads_notes() {
-        allergy.read_notes(edit.note.as_deref().unwrap_or_default(), edit.items.as_deref().unwrap_or_default());
+        let items = edit.items.as_deref().unwrap_or_default();
+        allergies::read_notes(kitchen, &mut allergy, edit.note.as_deref().unwrap_or_default(), items);
+        if kitchen.rules().settles_doubts() {
+            // The order will lack these notes, so nobody would read them at the hand-out.
+            let is_new = |note: &&String| !note.is_empty() && order.list_notes().all(|own| own != *note);
+            allergy.unread.extend(items.iter().map(|item| &item.note).chain(&edit.note).filter(is_new).cloned());
+        }
     }
     let is_added = allergies::add_allergy(kitchen, &order.id, &allergy, archive);
     if result.is_ok() && edit.note.as_ref().is_some_and(|note| *note != order.note) {
@@ -335,7 +344,7 @@ fn undo_collection(kitchen: &mut Kitchen, order: &Order, archive: &dyn Archive) 
     crate::orders::archive::status_index::move_order(kitchen, &archived.order, Some(OrderStatus::Collected));
     kitchen.update_allergens(&mut archived);
     kitchen.scratch.archive.push(Row { key: archive_key(&order.id), value: Some(encode(&archived)) });
-    let packed = archived.pizzas.iter().filter_map(|pizza| holding::describe_packed(kitchen, &archived.order, pizza));
+    let packed = archived.pizzas.iter().filter_map(|pizza| holding::describe_watched(kitchen, &archived.order, pizza));
     holding::watch_pizzas(kitchen, packed.collect::<Vec<_>>());
     placing::announce_order(kitchen, &archived.order);
     Ok(Reply::Done)

@@ -11,7 +11,7 @@ use crate::order::{ArchivedOrder, Order, OrderStatus, archive_key, archive_numbe
 use crate::orders::archive::{retention, status_index};
 use crate::orders::cooking::{lifecycle, overdue};
 use crate::orders::counter::{self, holding, sides};
-use crate::orders::{Orders, allergies, food_safety};
+use crate::orders::{Orders, allergies, doubts, food_safety};
 use crate::pizza::{DiscardReason, Pizza, PizzaState};
 use crate::refusal::Refusal;
 use crate::rows::{Archive, Row, decode, encode};
@@ -118,6 +118,7 @@ fn new_order(kitchen: &Kitchen, new: &NewOrder, assignment: Option<Assignment>, 
         prices: Vec::new(),
         handover: new.handover.clone(),
         is_erased: false,
+        confirmed: Default::default(),
     }
 }
 
@@ -220,7 +221,13 @@ pub(super) fn cancel_with_reason(
 
 pub(crate) fn collect_order(kitchen: &mut Kitchen, id: &OrderId, archive: &dyn Archive) -> Result<Reply, Denial> {
     if let Some(order) = kitchen.orders.get(id) {
-        return Err(Refusal::NotReady { order: id.clone(), status: order.status.as_str().to_owned() }.into());
+        let not_ready = Refusal::NotReady { order: id.clone(), status: order.status.as_str().to_owned() };
+        // The doubt tells the caller more than the status does.
+        if let Some(waiting) = kitchen.waiting_orders.get(id).and_then(|()| counter::copy_waiting(kitchen, id, archive))
+        {
+            doubts::check_hand_out(kitchen, &waiting)?;
+        }
+        return Err(not_ready.into());
     }
     let Some(mut archived) = counter::find_closed(kitchen, id, archive) else {
         return Err(Refusal::UnknownOrder { order: id.clone() }.into());
@@ -230,8 +237,9 @@ pub(crate) fn collect_order(kitchen: &mut Kitchen, id: &OrderId, archive: &dyn A
         OrderStatus::Ready => {}
         status => return Err(Refusal::NotReady { order: id.clone(), status: status.as_str().to_owned() }.into()),
     }
-    allergies::check_hand_out(kitchen, &mut archived)?;
-    crate::orders::counter::late_hand_outs::record_hand_out(kitchen, &archived)?;
+    kitchen.update_allergens(&mut archived);
+    doubts::check_hand_out(kitchen, &archived)?;
+    counter::late_hand_outs::record_hand_out(kitchen, &archived);
     archived.order.status = OrderStatus::Collected;
     status_index::move_order(kitchen, &archived.order, Some(OrderStatus::Ready));
     archived.order.collected = (kitchen.rules().records_collection_times()).then_some((kitchen.now(), kitchen.wall()));
@@ -260,12 +268,12 @@ pub(crate) fn abandon_order(kitchen: &mut Kitchen, id: &OrderId, end: OrderStatu
     end_order(kitchen, id, end, Some(why.into()));
 }
 
-/// Closes an order as READY if all its pizzas are packed. An order that has none is closed in `sides`.
+/// Closes an order as READY if all its pizzas are packed, and none is in doubt. An order that has none is closed in `sides`.
 pub(in crate::orders) fn end_order_if_ready(kitchen: &mut Kitchen, id: &OrderId) {
     let Some(order) = kitchen.orders.get(id) else { return };
     let packed = |p: &PizzaId| kitchen.pizzas.get(p).is_some_and(|p| p.state == PizzaState::Packed);
     if !order.pizzas.is_empty() && order.pizzas.iter().all(packed) {
-        end_order(kitchen, id, OrderStatus::Ready, None);
+        doubts::finish_order(kitchen, id);
     }
 }
 

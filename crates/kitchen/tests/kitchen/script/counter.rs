@@ -131,3 +131,27 @@ pub fn label_and_erase(line: &mut Line) {
     change_guests(line, json!({ "follow_chain": { "keep_days": 30 } }));
     change_guests(line, json!({ "expire": { "orders": ["family", "allergic", "expires"], "upto": 3 } }));
 }
+
+pub fn settle_doubts(line: &mut Line) {
+    use crate::precautions::send;
+    use brigade_kitchen::backend::following::Occasion;
+    if !line.supports(Rules::DOUBTS) {
+        return;
+    }
+    send(line, Some(json!({ "allergens": ["gluten"] })), Occasion::Change);
+    send(line, Some(json!({ "allergens": ["gluten", "nuts"], "holding_ms": 600_000 })), Occasion::Change);
+    send(line, Some(json!({ "allergens": ["gluten"] })), Occasion::Rollback);
+    line.decide(line.questions()[0].id, brigade_kitchen::Decision::Remove);
+    line.send(json!({ "place_order": { "id": "doubted", "items": ["dish"], "note": "senza noci", "priority": 0 } }));
+    line.until_state(brigade_kitchen::PizzaState::Baking);
+    let oven = line.pizza().oven.clone().unwrap().device;
+    for celsius in [Some(320), None] {
+        line.device(oven.as_str()).chamber_c = celsius;
+        line.pass(1_000);
+    }
+    line.pass(60_000);
+    line.finish_work();
+    crate::allergies::collect(line, "doubted");
+    crate::doubts::confirm(line, "doubted", &["senza noci"], false);
+    crate::allergies::collect(line, "doubted");
+}

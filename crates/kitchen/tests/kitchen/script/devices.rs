@@ -115,6 +115,14 @@ pub fn heat_up(line: &mut Line) {
     line.pass(1_000);
     line.finish_work();
     (line.device("oven1").chamber_c, line.device("oven2").chamber_c) = (None, None);
+    if line.supports(Rules::DOUBTS) {
+        line.pass(35_000);
+        let silent = line
+            .questions()
+            .into_iter()
+            .filter(|own| matches!(own.question, brigade_kitchen::Question::NoTemperature { .. }));
+        silent.for_each(|own| drop(line.decide(own.id, Decision::Good)));
+    }
 }
 
 pub fn observe_defects(line: &mut Line) {

@@ -22,7 +22,7 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 36] = [
+const CHAPTERS: [fn(&mut Line); 37] = [
     people::set_up,
     people::manage_tokens_and_webhooks,
     people::enrol,
@@ -47,6 +47,7 @@ const CHAPTERS: [fn(&mut Line); 36] = [
     counter::serve_allergic_guests,
     counter::serve_family,
     counter::label_and_erase,
+    counter::settle_doubts,
     absence::leave_kitchen_alone,
     arms::stop_inside_ovens,
     recovery::recover_from_restarts,

@@ -93,6 +93,7 @@ fn needs_person(shift: &Shift, loss: &Loss, incident: &Incident, locked_before: 
         Question::PizzaFell { .. }
         | Question::RemoveFromCounter { .. }
         | Question::HoldingLimit { .. }
+        | Question::BakeUnconfirmed { .. }
         | Question::OrderOverdue { .. }
         | Question::NoOven(_) => true,
         _ => false,
