@@ -18,8 +18,8 @@ UNIT_DIRECTORIES = ["/etc/systemd/system", "/usr/lib/systemd/system", "/lib/syst
 # The commands that ask a person for confirmation. These machines have no terminal, so they get `--yes`.
 ASKING = (
     r"(brigade (?:reset|rotate-keys|backend (?:revoke|restore)|certs revoke)"
-    r"|brigade ctl .*?(?:devices (?:remove|retire|unenrol)|tokens revoke|cluster (?:leave|replace)|upgrade finish|menu import"
-    r"|orders cancel|webhooks remove|backend disconnect))\b(?!.*--yes)"
+    r"|brigade ctl .*?(?:devices (?:remove|retire|unenrol)|tokens revoke|cluster (?:leave|replace)|upgrade finish"
+    r"|menu import|orders cancel|webhooks remove|backend disconnect))\b(?!.*--yes)"
 )
 
 
