@@ -6,7 +6,7 @@
 
 use crate::core::Core;
 use crate::orders::receipt;
-use crate::store::{self, Error, Hold};
+use crate::store::{self, ActiveOrders, Error, Hold, OrderRow};
 
 /// For this long after a loss, kitchens are believed without a receipt: one day.
 pub(crate) const RECOVERY_MS: u64 = 86_400_000;
@@ -25,6 +25,13 @@ impl Core {
         }
         *self.state.lock() = state;
         Ok(())
+    }
+
+    /// Learns of a recovery from the orders that it has restored, and returns them. They may be assigned before the feed tells of it.
+    pub(crate) fn note_recovery(&self, orders: ActiveOrders) -> Vec<OrderRow> {
+        let mut state = self.state.lock();
+        state.recovered_wall = state.recovered_wall.max(orders.recovered_wall);
+        orders.rows
     }
 
     /// Returns true if the database must know of every exchange: either this instance may vanish, or other instances read no bulletins.

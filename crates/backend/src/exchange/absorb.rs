@@ -147,9 +147,6 @@ async fn absorb(
     };
     if last_beat.is_some_and(|beat| beat >= before.beat) {
         store::begin_recovery(connection, "it has gone back in time", Some(wall.saturating_sub(5_000)), wall).await?;
-        // The answer marks the restored orders, and may be sent before the feed tells of the recovery.
-        let state = store::state_in(connection).await?;
-        *exchange.core.state.lock() = state;
     }
     exchange.match_ledger(connection, &kitchen, &before).await?;
     let count = |report: &Report| (Tally::of(report), Tally::find_day(Some(report), exchange.core.now().wall));

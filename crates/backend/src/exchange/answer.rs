@@ -70,6 +70,7 @@ impl Exchange {
     ) -> Result<AnswerEnvelope, Error> {
         let own =
             self.core.store().read_with(kitchen, |c, kitchen| Box::pin(store::list_active_orders(c, kitchen))).await?;
+        let own = self.core.note_recovery(own);
         let mut answer = self.instruct(kitchen, request, &own, signals);
         let own: BTreeSet<Held> = own.iter().filter(|row| row.standing.state.is_open()).map(as_held).collect();
         for one in request.held.iter().filter(|one| !own.contains(*one)) {

@@ -105,7 +105,7 @@ async fn holds_all_open_orders(connection: &mut Connection, intake: &Intake) -> 
 /// Reads the kitchen's open orders, and any others that it names. Returns the assignments that the database has never made.
 async fn read_orders(connection: &mut Connection, intake: &mut Intake) -> Result<BTreeMap<Held, Progress>, Error> {
     let open = store::list_active_orders(connection, &intake.kitchen).await?;
-    intake.orders = open.into_iter().map(|row| (row.id.clone(), row)).collect();
+    intake.orders = intake.exchange.core.note_recovery(open).into_iter().map(|row| (row.id.clone(), row)).collect();
     // A held order may have been started, so it must never move.
     let held = intake.request.held.iter().map(|held| (held.clone(), Progress::Starting));
     let mut named: BTreeMap<Held, Progress> = held.chain(list_mentioned(&intake.request)).collect();

@@ -5,7 +5,7 @@ use sqlx::AnyConnection;
 use brigade_protocol::Id;
 
 use super::orders::order_of;
-use super::{Error, OrderRow, int};
+use super::{Error, OrderRow, int, number};
 use crate::orders::order::Standing;
 
 /// Keeps the table in step with an order that has just been written with this standing.
@@ -30,15 +30,25 @@ pub(super) async fn forget_order(connection: &mut AnyConnection, order: &str) ->
     Ok(())
 }
 
-/// Returns a kitchen's open orders, and its READY ones with an unanswered edit, oldest first. The concatenation hides the indexes on the state.
-pub(crate) async fn list_active_orders(connection: &mut AnyConnection, kitchen: &Id) -> Result<Vec<OrderRow>, Error> {
-    let sql = "SELECT * FROM orders WHERE kitchen = $1 AND state IN ('ASSIGNED', 'ACCEPTED', 'STARTING', 'IN_PROGRESS') UNION ALL \
+/// A kitchen's open orders, and its READY ones with an unanswered edit.
+pub(crate) struct ActiveOrders {
+    /// Oldest first.
+    pub rows: Vec<OrderRow>,
+    /// The database's last recovery when the rows were read. It is 0 if there was none, or if there are no rows.
+    pub recovered_wall: u64,
+}
+
+/// Reads a kitchen's active orders. The concatenation hides the indexes on the state.
+pub(crate) async fn list_active_orders(connection: &mut AnyConnection, kitchen: &Id) -> Result<ActiveOrders, Error> {
+    let sql = "SELECT *, (SELECT recovered_wall FROM backend_state) AS recovered_wall FROM ( \
+               SELECT * FROM orders WHERE kitchen = $1 AND state IN ('ASSIGNED', 'ACCEPTED', 'STARTING', 'IN_PROGRESS') UNION ALL \
                SELECT o.* FROM late_edits l CROSS JOIN orders o WHERE l.kitchen = $1 AND l.pending = 1 AND o.id = l.order_id \
-               AND o.state || o.kitchen = 'READY' || l.kitchen";
+               AND o.state || o.kitchen = 'READY' || l.kitchen) active";
     let rows = sqlx::query(sql).bind(kitchen.as_str()).fetch_all(connection).await?;
     let mut orders = rows.iter().map(order_of).collect::<Result<Vec<_>, _>>()?;
     orders.sort_by(|one, other| (one.placed_wall, &one.id).cmp(&(other.placed_wall, &other.id)));
-    Ok(orders)
+    let recovered_wall = rows.first().map_or(Ok(0), |row| number(row, "recovered_wall"))?;
+    Ok(ActiveOrders { rows: orders, recovered_wall })
 }
 
 /// Returns a kitchen's READY orders that have had a late edit, and have changed after the given time.

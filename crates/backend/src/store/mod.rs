@@ -95,7 +95,7 @@ pub(crate) use kitchen_days::{is_code, put_kitchen_days};
 pub(crate) use kitchen_menus::{MenuStamp, put_kitchen_menu};
 pub(crate) use kitchens::StoredReport;
 pub(crate) use kitchens::{kitchen_in, lock_kitchen, rename_kitchen};
-pub(crate) use late_edits::{list_active_orders, list_edited_ready_orders};
+pub(crate) use late_edits::{ActiveOrders, list_active_orders, list_edited_ready_orders};
 pub(crate) use ledger::{Ledger, ReportRow, Silence, open_ledger, save_ledger, sight_kitchens};
 pub(crate) use logs::add_log_rows;
 pub(crate) use orders::{
