@@ -44,7 +44,7 @@ brigade_api::define_recipe_bodies! {
     #[schema(inline)]
     pub allergen_law: Option<Law>,
     /// The precautions that the recipe may lose: `allergens/TAG`, `options/ID/allergens/TAG`, `holding_ms` or `bake_temp_c`. It keeps any
-    /// other, and staff are asked about that. No response has this field.
+    /// other, and staff are asked about that.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     #[schema(value_type = Vec<String>, required = false)]
     pub remove_precautions: BTreeSet<Precaution>,
@@ -54,7 +54,7 @@ impl PartialSchema for RecipeView {
     fn schema() -> RefOr<Schema> {
         let mut schema = brigade_api::kitchen::recipe::RecipeView::schema();
         if let (RefOr::T(Schema::Object(view)), RefOr::T(Schema::Object(body))) = (&mut schema, RecipeBody::schema()) {
-            view.properties.extend(body.properties);
+            view.properties.extend(body.properties.into_iter().filter(|(name, _)| name != "remove_precautions"));
         }
         schema
     }
