@@ -1,5 +1,6 @@
 //! Subcommands of `brigade`. This is the top layer: it may use every other module, but no other module may use it.
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::ExitCode;
 use std::sync::LazyLock;
 
@@ -89,6 +90,9 @@ enum Command {
     Conform(tools::Args),
 }
 
+/// The exit code of any Rust program that panics.
+const PANICKED: u8 = 101;
+
 /// Runs the program. The exit code is 0 on success, 1 if the command failed or was refused, 2 for invalid arguments or configuration, 3 if
 /// the kitchen is unreachable, and 70 if the stored data can't be trusted.
 pub fn main() -> ExitCode {
@@ -102,7 +106,7 @@ pub fn main() -> ExitCode {
             return ExitCode::FAILURE;
         }
     };
-    let code = runtime.block_on(async {
+    let command = async {
         match cli.command {
             Command::Init(args) => setup::init::run(args).await,
             Command::Join(args) => setup::join::run(args).await,
@@ -127,7 +131,9 @@ pub fn main() -> ExitCode {
             Command::CheckHistory(args) => exit_code(tools::run("brigade-check-history", &args)),
             Command::Conform(args) => exit_code(tools::run("brigade-conform", &args)),
         }
-    });
+    };
+    // After a panic, the log must still be closed, or its last lines, which give the cause, may be lost.
+    let code = catch_unwind(AssertUnwindSafe(|| runtime.block_on(command))).unwrap_or(ExitCode::from(PANICKED));
     runtime.shutdown_timeout(std::time::Duration::from_secs(5));
     brigade_net::output::conclude(code)
 }
