@@ -16,6 +16,7 @@ def printer():
 
 def cook_boxes(kitchen, printer):
     kitchen.wait_for_own_order()
+    wait_until("the kitchen's other order", lambda: kitchen.get("/v1/orders/table-0")["status"] == "READY")
     kitchen.put("/v1/kitchen/settings", kitchen.get("/v1/kitchen/settings") | {"label_printer": printer.address})
     kitchen.put("/v1/orders/boxes", {"items": ["margherita"] * BOXES})
     wait_until("the boxes", lambda: kitchen.get("/v1/orders/boxes")["status"] == "READY")
@@ -54,7 +55,7 @@ def test_peeling_printer_gets_next_label_once_last_is_taken(kitchen, printer):
 def test_short_labels_are_problem_in_headline(kitchen, printer, visit):
     printer.length = 256
     cook_boxes(kitchen, printer)
-    expect(visit(kitchen).locator("header")).to_contain_text("labels are too short")
+    expect(visit(kitchen).locator("#headline")).to_contain_text("labels are too short")
     assert not printer.labels
     printer.length = 600
     check_one_label_each(printer)
