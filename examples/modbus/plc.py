@@ -7,6 +7,7 @@ from brigade import Failed, Job, Robot, Status, run
 from pymodbus.client import ModbusTcpClient
 
 ACTION, RECIPE, PLACE, SLOT, FAULT, STOP, ESTOP = range(7)
+ARRIVALS = 8
 ACTIONS = ["", "prep", "load", "unload", "finish", "shelve", "discard"]
 RECIPES = ["", "margherita", "marinara", "funghi", "diavola", "quattro-formaggi"]
 PLACES = ["", "oven1", "oven2", "oven3", "oven4"]
@@ -15,6 +16,7 @@ plc = ModbusTcpClient(sys.argv[1], port=int(sys.argv[2]), retries=0)  # A repeat
 
 class Arm(Robot):
     def move(self, job: Job) -> None:
+        arrivals = self.read(ARRIVALS)
         if sys.argv[3:]:
             self.write(int(sys.argv[3]), [int(max(1, min(0xFFFF, (job.deadline - time.monotonic()) * 10)))])
             job.sleep(0)
@@ -22,6 +24,8 @@ class Arm(Robot):
         self.command(ACTION, [ACTIONS.index(job.action), RECIPES.index(recipe), PLACES.index(job.oven or job.shelf), job.slot])
         if fault := self.read(FAULT):
             raise Failed(f"PLC_{fault}")
+        if self.read(ARRIVALS) != (arrivals + 1) % 0x10000:
+            raise Failed("UNFINISHED", "the PLC has not counted the motion as complete, so someone may have stopped it")
 
     def stop(self) -> None:
         self.command(STOP, [1])

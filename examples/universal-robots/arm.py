@@ -1,5 +1,6 @@
 """Runs one stored program per action on a Universal Robots arm. Usage: arm.py HOST PORT ACTION"""
 
+import json
 import math
 import os
 import signal
@@ -7,12 +8,18 @@ import socket
 import struct
 import sys
 import time
-from typing import TextIO
+from typing import NoReturn, TextIO
 
-# The actual joint angles, in a packet of the real-time interface.
-JOINTS = struct.Struct(">252x6d")
+# The actual joint angles and the digital outputs, in a packet of the real-time interface.
+STATE = struct.Struct(">252x6d744xd")
+OUTPUT_COUNT = 18
 TOLERANCE_DEGREES = 1
 host, port, action = sys.argv[1:]
+
+
+def fail(reason: str, detail: str) -> NoReturn:
+    print(json.dumps({"failed": reason, "detail": detail}))
+    sys.exit(1)
 
 
 def connect_dashboard() -> TextIO:
@@ -63,18 +70,28 @@ def play_program() -> None:
         pass
 
 
+def read_state() -> tuple[list[float], int]:
+    with socket.create_connection((host, int(os.environ.get("UR_STATE_PORT", 30013))), timeout=5) as state:
+        *angles, outputs = STATE.unpack(state.makefile("rb").read(STATE.size))
+    return angles, int(outputs)
+
+
+def read_end_marker() -> bool:
+    output = os.environ.get("UR_DONE_OUTPUT", "")
+    if output not in map(str, range(OUTPUT_COUNT)):
+        fail("NO_DONE_OUTPUT", "set UR_DONE_OUTPUT to the digital output that each program inverts last, from 0 to 17")
+    return bool(read_state()[1] >> int(output) & 1)
+
+
 def is_at_home() -> bool:
     home = os.environ.get("UR_HOME") or sys.exit("home: set UR_HOME to six joint angles in degrees")
-    with socket.create_connection((host, int(os.environ.get("UR_STATE_PORT", 30013))), timeout=5) as state:
-        angles = JOINTS.unpack(state.makefile("rb").read(JOINTS.size))
-    pairs = zip(angles, home.split(","), strict=True)
+    pairs = zip(read_state()[0], home.split(","), strict=True)
     return all(abs(math.degrees(actual) - float(wanted)) <= TOLERANCE_DEGREES for actual, wanted in pairs)
 
 
 def end_overdue_action(*_: object) -> None:
     stop_arm()
-    print('{"failed": "WATCHDOG"}')
-    sys.exit(1)
+    fail("WATCHDOG", "the program did not end in time")
 
 
 if action == "stop":
@@ -82,8 +99,15 @@ if action == "stop":
     sys.exit()
 signal.signal(signal.SIGALRM, end_overdue_action)
 signal.setitimer(signal.ITIMER_REAL, int(os.environ.get("DEVICE_MAX_MS", 0)) / 1000)
-if action != "home" or not is_at_home():
-    play_program()
 if action == "home":
-    # A program that someone has stopped halfway also counts as ended.
-    print('{"clear": true}' if is_at_home() else '{"failed": "NOT_CLEAR", "detail": "the arm is not at UR_HOME"}')
+    if not is_at_home():
+        play_program()
+    if not is_at_home():
+        fail("NOT_CLEAR", "the arm is not at UR_HOME")
+    print('{"clear": true}')
+else:
+    # The Dashboard server does not say why a program has ended. A marker that is merely set could be left from the last one.
+    marker = read_end_marker()
+    play_program()
+    if read_end_marker() == marker:
+        fail("UNFINISHED", "the program has ended without inverting UR_DONE_OUTPUT, so someone may have stopped it")

@@ -16,28 +16,34 @@ class Motor:
         self.log, self.steps, self.lock = [], 0, threading.Lock()
         self.is_endless = self.is_jammed = False
         self.endless_motion = None
+        # Someone at the machine's own panel ends each motion early.
+        self.is_stopped_at_panel = False
+        self.arrivals, self.will_arrive = 0, False
 
     def start(self, motion, steps=STEPS):
         with self.lock:
             self.steps = math.inf if self.is_endless or motion == self.endless_motion else steps
-            self.is_endless = False
+            self.is_endless, self.will_arrive = False, not self.is_stopped_at_panel
             self.log.append(motion)
 
     def brake(self):
         with self.lock:
-            self.steps = min(self.steps, STEPS)
+            self.steps, self.will_arrive = min(self.steps, STEPS), False
 
     def step(self):
         """Returns whether the motor is still moving."""
         with self.lock:
             if self.steps == 1:
                 self.log.append("still")
+                self.arrivals += self.will_arrive
             self.steps = max(0, self.steps - 1)
             return self.steps > 0
 
 
 class ArmTests:
     """A subclass provides PREP, LOAD, DISCARD, FAILURE, and `start_peer`, which returns the adapter's options."""
+
+    UNFINISHED = "UNFINISHED"
 
     def setUp(self):
         self.motor = Motor()
@@ -66,6 +72,14 @@ class ArmTests:
     def test_killed_adapter_stops_arm(self):
         self.start_endless_prep().kill()
         wait_until(lambda: self.motor.log == [self.PREP, "still"])
+
+    def test_motion_stopped_at_panel_is_not_done(self):
+        self.assertNotIn("failed", self.request_action("discard"))
+        for _ in range(2):
+            self.motor.is_stopped_at_panel = True
+            self.assertEqual(self.request_action("discard").get("failed"), self.UNFINISHED)
+            self.motor.is_stopped_at_panel = False
+            self.assertNotIn("failed", self.request_action("discard"))
 
     def test_jammed_arm_fails_attempt(self):
         self.motor.is_jammed = True

@@ -9,7 +9,7 @@ from stopped_arms import LimitTests
 from support import HOST, Case, find_port, wait_for_port, wait_until
 
 ACTION, FAULT, STOP, ESTOP = 0, 4, 5, 6
-LIMIT = 7
+LIMIT, ARRIVALS = 7, 8
 
 
 class Modbus(ArmTests, LimitTests, Case):
@@ -18,7 +18,7 @@ class Modbus(ArmTests, LimitTests, Case):
 
     def start_peer(self):
         port = find_port()
-        plc = SimDevice(1, [SimData(0, count=8, values=0, datatype=DataType.REGISTERS)], action=self.run_plc_cycle)
+        plc = SimDevice(1, [SimData(0, count=9, values=0, datatype=DataType.REGISTERS)], action=self.run_plc_cycle)
         threading.Thread(target=StartTcpServer, args=[plc], kwargs={"address": (HOST, port)}, daemon=True).start()
         wait_for_port(port)
         self.addCleanup(ServerStop)
@@ -32,11 +32,16 @@ class Modbus(ArmTests, LimitTests, Case):
         elif written and address == STOP:
             self.motor.brake()
         elif address in (ACTION, STOP) and not self.motor.step():
+            registers[ARRIVALS] = self.motor.arrivals % 0x10000
             registers[ACTION] = registers[STOP] = 0
 
     def test_plc_knows_limit_before_motion(self):
         self.assertTrue(self.request_action("discard", str(LIMIT), max_ms=60_000)["done"])
         self.assertIn(self.limit_at_start, range(300, 601))
+
+    def test_count_of_arrivals_may_wrap(self):
+        self.motor.arrivals = 0xFFFF
+        self.assertTrue(self.request_action("discard")["done"])
 
     def test_emergency_stop_reaches_kitchen(self):
         self.connect("before-oven", *self.options)

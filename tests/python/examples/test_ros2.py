@@ -24,7 +24,7 @@ class Ros2(ArmTests, HomingTests, Case):
     """Uses the Fibonacci action, because any other type would have to be compiled. The goal's only field identifies the motion."""
 
     PREP, LOAD, DISCARD, FAILURE = 1, 2, 3, "GOAL_FAILED"
-    HOME = 4
+    HOME, UNFINISHED = 4, "GOAL_FAILED"
 
     def start_peer(self):
         os.environ.update(ROS_AUTOMATIC_DISCOVERY_RANGE="LOCALHOST", ROS_LOG_DIR=str(self.dir), AMENT_PREFIX_PATH=sys.prefix)
@@ -74,7 +74,7 @@ class Ros2(ArmTests, HomingTests, Case):
         self.assertIn(self.motor.log[0], range(30_000, 60_001))
 
     def move(self, goal):
-        self.is_aborted = self.motor.is_jammed
+        self.is_aborted = self.motor.is_jammed or self.motor.is_stopped_at_panel
         self.motor.start(goal.request.order)
         wait_until(lambda: not self.motor.step())
         goal.abort() if self.is_aborted else goal.succeed()

@@ -51,10 +51,12 @@ class Dashboard(socketserver.StreamRequestHandler):
 
 class RealTime(socketserver.StreamRequestHandler):
     def handle(self):
-        """Sends the time, five vectors of targets, and the actual angles. Only the last joint can miss its target."""
+        """Sends the time, five vectors of targets, the actual angles and the digital outputs. Only the last joint can miss its target."""
         target = [math.radians(degrees) for degrees in (0, -90, 90, -90, -90, 0)]
         actual = [*target[:5], 0.001 if self.server.is_at_home() else -0.1]
-        self.wfile.write(struct.pack(">i37d", 1116, 0, *target, *[0] * 24, *actual).ljust(1116, b"\0"))
+        outputs = 0b10101 | (self.server.motor.arrivals % 2) << 3
+        packet = struct.pack(">i131d", 1116, 0, *target, *[0] * 24, *actual, *[0] * 93, outputs)
+        self.wfile.write(packet.ljust(1116, b"\0"))
 
 
 class UniversalRobots(ArmTests, HomingTests, Case):
@@ -66,9 +68,16 @@ class UniversalRobots(ArmTests, HomingTests, Case):
         server.motor, server.is_local, self.server = self.motor, False, server
         self.port = self.serve(server)
         state = socketserver.ThreadingTCPServer((HOST, 0), RealTime)
-        state.is_at_home = self.is_at_home
-        variables = f"UR_HOME=0,-90,90,-90,-90,0 UR_STATE_PORT={self.serve(state)}"
+        state.motor, state.is_at_home = self.motor, self.is_at_home
+        variables = f"UR_DONE_OUTPUT=3 UR_HOME=0,-90,90,-90,-90,0 UR_STATE_PORT={self.serve(state)}"
         return "--exec", f"env {variables} python3 examples/universal-robots/arm.py {HOST} {self.port}"
+
+    def test_arm_does_not_move_without_output_for_marker(self):
+        driver, command = self.options
+        for setting in ("", "UR_DONE_OUTPUT=18", "UR_DONE_OUTPUT=DO3"):
+            self.options = driver, command.replace("UR_DONE_OUTPUT=3", setting)
+            self.assertEqual(self.request_action("discard").get("failed"), "NO_DONE_OUTPUT")
+        self.assertEqual(self.motor.log, [])
 
     def test_refused_stop_counts_only_while_no_program_runs(self):
         self.server.is_local = True
