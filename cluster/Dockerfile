@@ -39,7 +39,7 @@ CMD ["--help"]
 FROM base AS prebuilt
 COPY . /
 
-FROM rust:1.95-bookworm AS toolchain
+FROM rust:1.100-bookworm AS toolchain
 RUN apt-get update \
  && apt-get install -y --no-install-recommends libclang1-14 libclang-common-14-dev \
  && rm -rf /var/lib/apt/lists/*

@@ -108,7 +108,7 @@ impl ChainClock {
         let count_kitchens = |time: Offset| offsets.iter().filter(|offset| agree(**offset, time)).count();
         let may_win = |time: &Offset| self.has_sole_kitchen || count_kitchens(*time) > 1;
         let median = offsets.get(offsets.len() / 2).copied().filter(may_win);
-        let earlier = Some(self.believed).filter(|_| self.is_confirmed);
+        let earlier = self.is_confirmed.then_some(self.believed);
         let score = |time: &Offset| {
             let others = [earlier, Some(machine)].into_iter().flatten().filter(|other| agree(*other, *time)).count();
             (count_kitchens(*time) + others, count_kitchens(*time))

@@ -34,7 +34,7 @@ pub async fn collect_orders(kitchen: &Kitchen) {
 
 /// Places an order whenever few are open. Never returns. An order that is refused, as for a sold-out dish, is skipped.
 pub async fn keep_ordering(kitchen: &Kitchen, first: u32, pizzas: u32) {
-    for number in first.. {
+    for number in first..=u32::MAX {
         while kitchen.client.list_orders("open").await.is_none_or(|open| open.len() >= OPEN_ORDERS) {
             sleep(PAUSE).await;
         }

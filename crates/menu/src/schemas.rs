@@ -168,7 +168,10 @@ fn expand_schema<T: ToSchema>() -> Value {
 fn replace_references(schema: &mut Value, named: &Map<String, Value>) {
     let name = schema.get("$ref").and_then(Value::as_str).and_then(|target| target.rsplit('/').next());
     if let Some(target) = name.and_then(|name| named.get(name)) {
-        *schema = target.clone();
+        let reference = std::mem::replace(schema, target.clone());
+        if let Some(default) = reference.get("default") {
+            schema["default"] = default.clone();
+        }
     }
     match schema {
         Value::Object(keywords) => keywords.values_mut().for_each(|inner| replace_references(inner, named)),

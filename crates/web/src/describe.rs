@@ -157,11 +157,11 @@ fn add_problems<K: ProblemKind>(operation: &mut Value, shape: &Shape, convention
     }
     let responses = operation["responses"].as_object_mut().expect("every handler describes its responses");
     for (status, kinds) in by_status {
-        let response = responses.entry(status.to_string()).or_insert_with(|| json!({ "description": "" }));
+        let response = responses.entry(status.to_string()).or_insert_with(|| json!({}));
         add_problem_document(response, &kinds);
     }
     for (status, response) in responses {
-        if response["description"] == "" {
+        if response["description"].is_null() {
             response["description"] = if status == "201" { "Created." } else { "Success." }.into();
         }
     }
@@ -208,11 +208,11 @@ fn correct_unsigned_integers(schema: &mut Value) {
     }
 }
 
-/// Removes the default of a nullable field if it is an object, because openapi-python-client omits a schema with such a field.
+/// Removes the default of a nullable or referenced field if it is an object, because openapi-python-client omits a schema with such a field.
 fn remove_object_defaults(schema: &mut Value) {
     if let Value::Object(members) = schema {
         let is_nullable = members.contains_key("oneOf") || members.get("type").is_some_and(Value::is_array);
-        if is_nullable && members.get("default").is_some_and(Value::is_object) {
+        if (is_nullable || members.contains_key("$ref")) && members.get("default").is_some_and(Value::is_object) {
             members.remove("default");
         }
         members.values_mut().for_each(remove_object_defaults);

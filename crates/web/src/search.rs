@@ -24,8 +24,8 @@ impl Search {
             return Err(format!("search is too long: use at most {CHARS_MAX} characters"));
         }
         let text = fold(words.trim().trim_start_matches('#'));
-        let digits = Some(list_digits(&text)).filter(|_| !text.contains(char::is_alphabetic));
-        Ok(Self { digits: digits.unwrap_or_default(), text })
+        let digits = if text.contains(char::is_alphabetic) { String::new() } else { list_digits(&text) };
+        Ok(Self { digits, text })
     }
 
     pub fn is_empty(&self) -> bool {

@@ -66,7 +66,7 @@ static KITCHEN: LazyLock<Vec<Row>> = LazyLock::new(|| {
     commands.push(Command::CancelOrder { order: cancelled, reason: "no appetite".to_owned() });
     let mut kitchen = Kitchen::default();
     for (index, command) in (1..).zip(commands) {
-        let epoch = Some(kitchen.epoch()).filter(|_| index > 1);
+        let epoch = (index > 1).then(|| kitchen.epoch());
         kitchen.apply(index, &Entry { at: 1_000 * index, wall: 0, epoch, asked: None, command }, &InMemory::new());
     }
     kitchen.rows()

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from engine import docker, run
 
-IMAGE = "rust:1.95-bookworm"
+IMAGE = "rust:1.100-bookworm"
 ROOT = Path(__file__).resolve().parents[3]
 LOCK_DIGEST = hashlib.sha256((ROOT / "Cargo.lock").read_bytes()).hexdigest()
 CHANGES = [

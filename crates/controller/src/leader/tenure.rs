@@ -159,6 +159,7 @@ impl Tenure {
     /// Puts this node in charge by committing a log entry. The entry's index becomes part of the epoch. This function waits until this
     /// replica has applied the entry. The new tenure takes ownership of the broker connections. On failure, the connections are returned
     /// with the error.
+    #[expect(clippy::result_large_err, reason = "this runs once for each election")]
     pub async fn take_charge(
         options: Arc<Options>,
         node: RaftNode,

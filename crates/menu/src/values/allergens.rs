@@ -92,7 +92,7 @@ fn split_entry(entry: &str) -> Option<Vec<Term>> {
     let (words, other) = entry.split_at(entry.to_ascii_lowercase().find(OTHER).unwrap_or(entry.len()));
     let mut terms = split_terms(words);
     if let Some(name) = other.get(OTHER.len()..).map(str::trim) {
-        let tag = if is_id(name) { name.to_owned() } else { Some(make_id(name)).filter(|_| !fold(name).is_empty())? };
+        let tag = if is_id(name) { name.to_owned() } else { (!fold(name).is_empty()).then(|| make_id(name))? };
         terms.push(Term::OtherFood(tag));
     }
     (find_symbol(words).is_none() && !terms.iter().any(|term| matches!(term, Term::Unknown(_)))).then_some(terms)

@@ -77,8 +77,8 @@ async fn forward_connection(
     // When one direction of the connection closes, let the other direction drain so that in-flight messages are not lost. The timeout is
     // needed because a client that has lost connectivity never closes its side.
     tokio::select! {
-        ended = &mut inwards => timeout(CLOSE_DELAY, outwards).await.map_or(ended, |also| also),
-        ended = &mut outwards => timeout(CLOSE_DELAY, inwards).await.map_or(ended, |also| also),
+        ended = &mut inwards => timeout(CLOSE_DELAY, outwards).await.unwrap_or(ended),
+        ended = &mut outwards => timeout(CLOSE_DELAY, inwards).await.unwrap_or(ended),
     }
 }
 

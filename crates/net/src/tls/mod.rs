@@ -124,6 +124,7 @@ pub fn is_refusal(error: &std::io::Error) -> bool {
 }
 
 /// Returns the cryptography provider (`ring`) that all connections use.
+#[expect(deprecated, reason = "ring has no post-quantum key exchange, but the other provider adds a large C library")]
 fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }

@@ -162,7 +162,7 @@ impl RaftNode {
     /// Returns the time that a majority needs to answer this replica, if that is so long that Raft's timers are stretched.
     pub fn find_delay(&self) -> Option<Duration> {
         let is_stretched = self.measure_election_timeout() > Duration::from_millis(self.options().election_max_ms);
-        Some(self.contacts().round_trips.lock().to_majority).filter(|_| is_stretched)
+        is_stretched.then(|| self.contacts().round_trips.lock().to_majority)
     }
 
     /// Returns true if a majority takes so long to answer that this node could not control the devices.

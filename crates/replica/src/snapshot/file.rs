@@ -24,7 +24,7 @@ const FRAME_BYTES_MAX: u32 = 64 << 20;
 const HEAD_BYTES: u64 = 9;
 
 const HEADER: u8 = b'H';
-const ROWS: [u8; 2] = [b'S', b'A'];
+const ROWS: [u8; 2] = *b"SA";
 const END: u8 = b'E';
 
 /// Damage found in a snapshot file.

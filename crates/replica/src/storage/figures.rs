@@ -157,7 +157,7 @@ fn fill(dir: &Path) {
         }
         text
     };
-    for (prefix, length) in [b'f', b'o'].into_iter().zip([ROW_BYTES[1], ROW_BYTES[0]]) {
+    for (prefix, length) in (*b"fo").into_iter().zip([ROW_BYTES[1], ROW_BYTES[0]]) {
         for chunk in 0..ORDERS / 1_000 {
             let mut batch = WriteBatch::default();
             for n in chunk * 1_000..(chunk + 1) * 1_000 {

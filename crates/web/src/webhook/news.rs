@@ -68,7 +68,7 @@ fn write_news(topic: &str, source: &str, list: &ProblemList, told: &str) -> Opti
     };
     let text = Vec::from_iter(parts.iter().flatten().map(String::as_str).chain(closing)).join(" ");
     let alert = Alert::new(kind, source, &text).reporting(topic, &Vec::from_iter(state).join("\n"));
-    Some(alert).filter(|_| !text.is_empty())
+    (!text.is_empty()).then_some(alert)
 }
 
 /// Returns the level, the cause and the subject. A state from release 0.5.0 has no known cause.

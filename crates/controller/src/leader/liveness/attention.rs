@@ -26,7 +26,7 @@ impl Attention {
     /// Records a look. Returns false if it comes too late, and so do all later calls.
     pub fn renew(&self) -> bool {
         let now = boottime_ms();
-        self.0.fetch_update(Relaxed, Relaxed, |at| (now.saturating_sub(at) < PAUSE_MS).then_some(now)).is_ok()
+        self.0.try_update(Relaxed, Relaxed, |at| (now.saturating_sub(at) < PAUSE_MS).then_some(now)).is_ok()
     }
 
     pub fn has_lapsed(&self) -> bool {
