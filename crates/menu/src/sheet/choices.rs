@@ -45,8 +45,11 @@ impl Import {
 
     /// Reads a row that changes a size or a topping for one dish. Its empty cells stand for the shared values.
     pub(super) fn read_own_choice(&mut self, record: &Record, kind: Shared) -> Checked {
-        let (name, dish) =
-            (read_id(record)?.unwrap_or_else(|| record.read_text(&Column::Name)), record.read_text(&Column::ForDish));
+        let name = match read_id(record)? {
+            Some(id) => self.choices[kind as usize].write_id(&id),
+            None => record.read_text(&Column::Name),
+        };
+        let dish = record.read_text(&Column::ForDish);
         let refuse = |column, key, name: &str| {
             Box::new(record.blame(column, Message::new(key).with("name", format!("{name:.100}"))))
         };

@@ -23,6 +23,7 @@ struct Export<'a> {
     currency: &'a str,
     /// The name by which the lists of dishes refer to each size and to each topping.
     names: [BTreeMap<&'a String, String>; 2],
+    dishes: Names,
     /// The sizes whose price depends on the dish.
     priced: Vec<&'a String>,
 }
@@ -33,8 +34,8 @@ pub fn export_menu(menu: &Menu, format: SheetFormat) -> Vec<u8> {
     let (document, currency) = (&view.menu, view.currency.as_deref().unwrap_or_default());
     let is_priced = |id: &&String| document.dishes.values().any(|dish| find_own_price(dish, id).is_some());
     let priced = document.sizes.keys().filter(is_priced).take(PRICE_COLUMNS_MAX).collect();
-    let rows = Export { document, currency, names: Shared::ALL.map(|kind| name_choices(kind.of(document))), priced }
-        .list_rows();
+    let names = Shared::ALL.map(|kind| name_choices(kind.of(document)));
+    let rows = Export { document, currency, names, dishes: Names::of(&document.dishes), priced }.list_rows();
     match format {
         SheetFormat::Csv => write_csv(&rows),
         SheetFormat::Xlsx => write_workbook(&rows),
@@ -50,11 +51,7 @@ fn name_choices(choices: &BTreeMap<String, Fields>) -> BTreeMap<&String, String>
             && !is_none(title)
             && !is_one_of(title, "all|alle");
         let is_unique = names.find(title) == Ok(Some(id)) && names.list_titled(title).len() == 1;
-        match (is_plain && is_unique, names.find(id)) {
-            (true, _) => title.to_owned(),
-            (false, Ok(_)) => id.clone(),
-            (false, Err(_)) => format!("[{id}]"),
-        }
+        if is_plain && is_unique { title.to_owned() } else { names.write_id(id) }
     };
     choices.iter().map(|(id, choice)| (id, name(id, read_title(id, choice)))).collect()
 }
@@ -137,7 +134,7 @@ impl Export<'_> {
         let mut row =
             vec![read_text(&filled, "title"), if kind == Shared::Sizes { "size" } else { "topping" }.into(), "".into()];
         row.extend([or_word("surcharge", write_money(surcharge, currency)), surcharge.map_or("", |_| currency).into()]);
-        row.push(dish.map_or("", |(id, _)| id).into());
+        row.push(dish.map(|(id, _)| self.dishes.write_id(id)).unwrap_or_default().as_str().into());
         row.extend((0..self.priced.len() + 2).map(|_| "".into()));
         row.push(if kind == Shared::Options { or_word("allergens", read_allergens(&filled)) } else { "".into() });
         let describe = |plain: &super::columns::Plain| {

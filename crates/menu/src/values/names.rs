@@ -108,6 +108,11 @@ impl Names {
         choose_entry(name, by_id, self.list_titled(name))
     }
 
+    /// Returns an entry's ID in the form that `find` leads back to it.
+    pub(crate) fn write_id(&self, id: &str) -> String {
+        if self.find(id).is_ok() { id.to_owned() } else { format!("[{id}]") }
+    }
+
     /// Returns true if the name could mean any entry.
     pub(crate) fn knows(&self, name: &str) -> bool {
         self.find(name) != Ok(None)
