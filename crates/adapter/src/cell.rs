@@ -71,12 +71,9 @@ pub(super) async fn run_with_setup(
         trial::record_machine(machine, &dir);
         let facts = declared.declare(&device.id, build_facts(&cell.line, device, machine)?)?;
         let panel = Arc::new(Panel::new(device.id.clone(), facts, *declared, dir));
-        members.push(Member {
-            device,
-            machine,
-            driver: Driver::new(machine, lock, panel.clone(), &setup.variables)?,
-            panel,
-        });
+        let driver = Driver::new(machine, lock, panel.clone(), &setup.variables)?;
+        driver.take_over_heat().map_err(Error::Shell)?;
+        members.push(Member { device, machine, panel, driver });
     }
     let devices = members.iter().map(|member| member.run_device(cell, member.list_ovens(&members), &dialer, shutdown));
     let upgrade = async {
@@ -118,7 +115,7 @@ impl Member<'_> {
             let result: Result<(), Error> = workers.await.into_iter().collect();
             sleep(LAST_REPORT).await;
             stopped.cancel();
-            result.inspect(|()| driver.confirm_shutdown())
+            result.and_then(|()| driver.confirm_shutdown().map_err(Error::Shell))
         };
         let session = self.run_session(adapter, self.build_options(cell, dialer), &stopped);
         let changeovers = stopped.run_until_cancelled(super::changeover::change_programs(panel, driver));
@@ -144,7 +141,11 @@ impl Member<'_> {
 
     async fn run_session(&self, adapter: Adapter, options: Options, stop: &CancellationToken) {
         if stop.run_until_cancelled(self.wait_for_sensor()).await.is_some() {
-            Runtime::new(adapter, options).run(stop.clone()).await;
+            // Only the session switches off the heat of an overdue pizza, so the heat is leased only while the session runs.
+            tokio::join!(
+                Runtime::new(adapter, options).run(stop.clone()),
+                stop.run_until_cancelled(self.driver.renew_heat())
+            );
         }
     }
 

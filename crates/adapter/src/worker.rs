@@ -146,6 +146,11 @@ impl Worker<'_> {
         if *self.panel.needs_stop.borrow() {
             return Err(Failure::unreachable("the program has failed"));
         }
+        if handover.action == Action::Bake {
+            let params = &handover.task.params;
+            let heat_ms = params.ms.unwrap_or(0).saturating_add(params.window_ms.unwrap_or(0));
+            self.driver.extend_heat(Duration::from_millis(heat_ms)).map_err(Failure::unreachable)?;
+        }
         let message = self.driver.send_request(&request, &self.create_listener(handover.clone())).await?;
         if handover.action == Action::Bake {
             sleep_until(started_at + Duration::from_millis(handover.task.params.ms.unwrap_or(0))).await;

@@ -12,9 +12,11 @@ mod transcript;
 mod watchdog;
 
 use std::fs::File;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
 
@@ -22,6 +24,7 @@ use self::http::Http;
 use self::lines::Lines;
 use brigade_protocol::{Lane, Verdict};
 
+use self::sentinel::Sentinel;
 pub use self::sentinel::send_last_stop;
 use self::shell::Shell;
 pub(super) use self::shell::Variables;
@@ -38,6 +41,9 @@ pub(super) struct Driver {
     status_command: Option<String>,
     panel: Arc<Panel>,
     transcript: Option<Transcript>,
+    sentinel: Mutex<Option<Sentinel>>,
+    /// The path of this binary. It can't be looked up once an upgrade has replaced the file.
+    own_program: PathBuf,
 }
 
 enum Form {
@@ -62,11 +68,18 @@ impl Driver {
         let shell = Shell::new(machine.dir.clone(), lock, variables.clone()).map_err(Error::Shell)?;
         let default_stop = machine.exec.as_deref().filter(|_| panel.is_robot()).map(|exec| append_verb(exec, "stop"));
         let stop_command = machine.stop.clone().or(default_stop);
-        let driver =
-            Self { form, shell, stop_command, status_command: machine.status.clone(), panel, transcript: None };
+        let driver = Self {
+            form,
+            shell,
+            stop_command,
+            status_command: machine.status.clone(),
+            panel,
+            transcript: None,
+            sentinel: Mutex::default(),
+            own_program: std::env::current_exe().map_err(Error::Shell)?,
+        };
         if driver.panel.is_robot() {
-            driver.start_sentinel("stop").map_err(Error::Shell)?;
-            driver.arm_sentinel("stop", driver.panel.facts.lanes[0]).map_err(Error::Shell)?;
+            driver.start_sentinel().and_then(|()| driver.arm_sentinel()).map_err(Error::Shell)?;
         }
         Ok(driver)
     }
@@ -137,11 +150,6 @@ impl Driver {
         if let Form::Lines(lines) = &self.form {
             lines.restart_program().await;
         }
-    }
-
-    /// Cancels the request that the sentinel would otherwise send when this process exits.
-    pub(super) fn confirm_shutdown(&self) {
-        self.shell.disarm_sentinel();
     }
 
     async fn run_command(&self, command: &str, request: &Request, listener: &Listener) -> Answer {

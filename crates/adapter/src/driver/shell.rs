@@ -1,8 +1,8 @@
 //! Starts a machine's programs in such a way that none of them outlives the adapter, even if the adapter is killed with SIGKILL.
 //!
 //! Each program shares a process group with a guard. The guard is a shell that kills the group when the pipe from the adapter closes. Once
-//! the adapter and all guards have exited, another shell, called the sentinel, makes the machine safe. The guards and the sentinel hold the
-//! device's lock, so the next adapter waits for them to exit.
+//! the adapter and all guards have exited, the `sentinel` makes the machine safe. The guards hold the device's lock, so the next adapter
+//! waits for them to exit.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -17,7 +17,7 @@ use rustix::process::{Pid, Signal, kill_process_group};
 use tokio::process::{Child, Command};
 
 use super::watchdog::Watchdog;
-use crate::message::{CONTROL_MS, Failure, Request};
+use crate::message::Failure;
 
 /// Time that a `--lines` program is given to stop its machine, measured from when the program's input is closed.
 pub(super) const GRACE: Duration = Duration::from_secs(2);
@@ -37,19 +37,6 @@ kill -KILL 0"#;
 const SINK: &str = r#"trap '' HUP INT TERM
 read -r _
 while :; do cat <&1 >/dev/null; cat <&2 >/dev/null; sleep 0.1; done"#;
-
-/// Shell script for the sentinel. Each line of input gives a lane and a request for it, and an empty line ends the script. If its input is
-/// closed instead, and it has a lane, it runs the command `$1` with a timeout of `$2` seconds.
-const SENTINEL: &str = r#"trap '' HUP INT TERM
-DEVICE_LANE=
-while read -r lane request; do
-    [ "$lane" ] || exit
-    export DEVICE_LANE="$lane" DEVICE_REQUEST="$request"
-done
-[ "$DEVICE_LANE" ] || exit
-(sleep "$2"; kill -KILL 0) &
-/bin/sh -c "$1" >/dev/null 2>&1
-kill -KILL 0"#;
 
 /// Environment variables that all of a machine's programs get.
 pub(crate) type Variables = BTreeMap<String, String>;
@@ -76,21 +63,10 @@ impl Shell {
         Ok(Self { dir: dir.unwrap_or_else(|| ".".into()), variables, lock, sentinel_input: io::pipe()? })
     }
 
-    pub(super) fn start_sentinel(&self, stop: &str, variables: Vec<(String, String)>) -> io::Result<()> {
-        let mut sentinel = self.build_command(SENTINEL);
-        sentinel.args(["sentinel", stop, &(CONTROL_MS / 1_000).to_string()]).envs(variables);
-        sentinel.stdin(self.sentinel_input.0.try_clone()?).stdout(Stdio::null()).stderr(self.lock.try_clone()?);
-        sentinel.spawn().map(drop)
-    }
-
-    pub(super) fn arm_sentinel(&self, request: &Request) -> io::Result<()> {
-        // One write, because a sentinel would ignore half a line.
-        (&self.sentinel_input.1).write_all(format!("{} {}\n", request.lane, serde_json::json!(request)).as_bytes())
-    }
-
-    pub(super) fn disarm_sentinel(&self) {
-        // A write error is harmless: at worst, the sentinel runs the stop command a second time.
-        let _ = writeln!(&self.sentinel_input.1);
+    /// Returns a pipe that is closed only when the adapter and all guards have exited, and the device's lock.
+    pub(super) fn share_pipe_and_lock(&self) -> io::Result<((PipeReader, PipeWriter), File)> {
+        let (reader, writer) = &self.sentinel_input;
+        Ok(((reader.try_clone()?, writer.try_clone()?), self.lock.try_clone()?))
     }
 
     pub(super) fn start_program(
@@ -130,7 +106,7 @@ impl Shell {
         Ok((guard.spawn()?, writer))
     }
 
-    fn build_command(&self, script: &str) -> Command {
+    pub(super) fn build_command(&self, script: &str) -> Command {
         let mut command = Command::new("/bin/sh");
         command.args(["-c", script]).envs(&self.variables).current_dir(&self.dir).process_group(0);
         command
@@ -151,7 +127,7 @@ impl Drop for Program {
     }
 }
 
-fn find_group(leader: &Child) -> Pid {
+pub(super) fn find_group(leader: &Child) -> Pid {
     leader.id().and_then(|pid| Pid::from_raw(pid.cast_signed())).expect("the process has not been awaited")
 }
 

@@ -63,7 +63,7 @@ impl<'a> Bench<'a> {
         let driver = Driver::new(&cell.machines[index], lock, panel.clone(), &setup.variables)?;
         let driver = driver.with_transcript(transcript.clone());
         if panel.facts.kind == DeviceKind::Oven {
-            driver.start_sentinel("heat_off")?;
+            driver.start_sentinel()?;
         }
         let (world, _) = World::create_link(cell, &panel, &Dialer::plain());
         Ok(Self { panel, driver, world, transcript, stop, interruption, tasks: 0.into(), is_heating: false.into() })
@@ -80,7 +80,7 @@ impl<'a> Bench<'a> {
                 self.create_worker(self.panel.facts.lanes[0]).secure_machine().await?;
             }
             if !self.is_heating.get() {
-                self.driver.confirm_shutdown();
+                self.driver.confirm_shutdown()?;
             }
             result
         };
@@ -160,7 +160,7 @@ impl<'a> Bench<'a> {
         self.panel.position.note_motion();
         let worker = self.create_worker(task.lane);
         if task.act.known() == Some(Action::Bake) {
-            self.driver.arm_sentinel("heat_off", task.lane)?;
+            self.driver.arm_sentinel()?;
             self.is_heating.set(true);
         }
         worker.run_task(task, Instant::now(), cancel).await?;

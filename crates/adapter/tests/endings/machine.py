@@ -7,6 +7,7 @@ import json
 import os
 import sys
 import time
+from contextlib import suppress
 from pathlib import Path
 
 SLOT = 1
@@ -17,6 +18,7 @@ class Machine:
         self.busy = folder / "busy"
         self.calls = folder / "calls"
         self.pressed = folder / "pressed"
+        self.sensor = folder / "sensor"
         # While one of these two exists, the next halt fails, or hangs. It then becomes `halting`.
         self.refuses = folder / "refuses"
         self.hangs = folder / "hangs"
@@ -30,7 +32,7 @@ class Machine:
         return self.calls.read_text().split() if self.calls.exists() else []
 
     def read_status(self):
-        return {"estop": self.pressed.exists()}
+        return {"estop": self.pressed.exists()} | ({"occupied": []} if self.sensor.exists() else {})
 
     def perform(self, verb, lane, sleep=time.sleep):
         """Returns whether the request has succeeded."""
@@ -43,7 +45,7 @@ class Machine:
         return True
 
     def halt(self, verb, lane):
-        if self.refuses.exists():
+        with suppress(FileNotFoundError):
             self.refuses.unlink()
             return False
         if self.hangs.exists():

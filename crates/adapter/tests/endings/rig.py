@@ -102,12 +102,13 @@ class Rig(ExitStack):
         return self.process.returncode
 
     def wait_for_helpers(self):
-        """Each process that outlives the adapter holds the device's lock."""
-        (path,) = self.folder.glob("state/*/ending/lock")
+        """Each process that outlives the adapter holds the device's lock, or that of its sentinel."""
+        (device,) = self.folder.glob("state/*/ending/lock")
 
-        def try_lock():
+        def try_lock(path):
             with path.open() as lock, suppress(BlockingIOError):
                 fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
                 return True
 
-        self.wait_for("the end of all helper processes", try_lock)
+        paths = [device, *device.parent.glob("sentinel")]
+        self.wait_for("the end of all helper processes", lambda: all(map(try_lock, paths)))

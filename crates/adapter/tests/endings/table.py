@@ -100,6 +100,20 @@ def check_ending(is_trial, end, rig):
     assert rig.wait_for_exit() != 0 or not is_trial, "the trial has succeeded"
 
 
+def check_unsupervised_oven(end, rig):
+    rig.machine.sensor.touch()
+    rig.machine.busy.touch()
+    rig.start("", has_status=True)
+    rig.wait_for_text("getting no response from kitchen")
+    assert rig.machine.list_calls() == []
+    # A `--lines` program gets each request once.
+    if rig.form != "lines":
+        rig.machine.refuses.touch()
+    end(rig)
+    rig.wait_for("both slots", lambda: rig.machine.list_calls() == ["heat_off"] * 2)
+    assert not rig.machine.busy.exists()
+
+
 def check_typed_ahead(typed, rig):
     rig.start("--commission")
     for question in ("Start?", "Run it?"):
@@ -143,6 +157,8 @@ def list_cases():
         yield f"trial {name}", form, kind, partial(check_ending, True, end)
     for form, (name, end) in itertools.product(FORMS, ENDINGS.items()):
         yield f"service {name}", form, "robot", partial(check_ending, False, end)
+    for form, number in itertools.product(FORMS, [signal.SIGKILL, signal.SIGSTOP, signal.SIGHUP, signal.SIGTERM]):
+        yield f"service {number.name}", form, "oven", partial(check_unsupervised_oven, partial(send_signal, number))
     for typed in (b"y\n", b"y"):
         yield f"typed ahead {typed}", "exec", "robot", partial(check_typed_ahead, typed)
     yield "emergency stop at a question", "exec", "robot", check_emergency_stop_at_question
