@@ -149,6 +149,13 @@ impl Device for Adapter {
         self.panel.is_paused() && !self.panel.position.stop_retreats
     }
 
+    /// An arm whose `stop` retreats is left alone once it has paused, because a hand may be in its way.
+    fn stop_for_hold(&mut self, now: Millis, attempt: &Attempt) {
+        if !self.panel.is_paused() {
+            self.stop(now, attempt);
+        }
+    }
+
     fn on_overdue(&mut self, _now: Millis, lane: Lane) {
         if let Some((_, cancel)) = self.latest_tasks.get(&lane) {
             cancel.cancel();

@@ -34,9 +34,14 @@ pub trait Device: Send {
     /// Pauses all work that can be paused if `held` is true, and resumes it if `held` is false. Ovens keep heating.
     fn hold(&mut self, now: Millis, held: bool);
 
-    /// Returns false if the machine keeps moving during a hold. Its tasks are then reported as RUNNING instead of PAUSED.
+    /// Returns true if the machine stands still because of a hold. Only then are its tasks reported as PAUSED.
     fn pauses_on_hold(&self) -> bool {
-        true
+        false
+    }
+
+    /// For robots: called for each task that has not paused within a second of a hold. Must end the motion, as `stop` does.
+    fn stop_for_hold(&mut self, now: Millis, attempt: &Attempt) {
+        self.stop(now, attempt);
     }
 
     /// For ovens: called when a pizza has been in this slot for too long. Switch the heat off, or eject the pizza to the warm shelf.

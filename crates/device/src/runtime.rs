@@ -339,6 +339,7 @@ impl<D: Device> Runtime<D> {
                 Output::Publish(message) => self.publish(now, &message),
                 Output::Start(task) => self.device.start(now, &task),
                 Output::Stop(attempt) => self.device.stop(now, &attempt),
+                Output::StopForHold(attempt) => self.device.stop_for_hold(now, &attempt),
                 Output::Hold(is_held) => self.device.hold(now, is_held),
                 Output::Overdue(lane) => self.device.on_overdue(now, lane),
                 Output::SetProgram(program) => self.device.set_program(now, &program),

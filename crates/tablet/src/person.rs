@@ -76,6 +76,10 @@ impl Device for Person {
         self.desk.change(|desk| desk.is_held = held);
     }
 
+    fn pauses_on_hold(&self) -> bool {
+        true
+    }
+
     fn on_overdue(&mut self, _now: Millis, _lane: Lane) {}
 
     fn poll(&mut self, _now: Millis) -> Vec<DeviceEvent> {

@@ -36,6 +36,7 @@ impl Bench {
     fn at(station: Station) -> Self {
         let mut person = Person { station, zone: None, reach: None, desk: Arc::new(Shared::default()), hands: None };
         let mut session = Session::new(0, BOOT, person.facts(), person.status(0));
+        session.set_pausing(person.pauses_on_hold());
         session.next_will();
         let outputs = session.connected(0);
         let mut bench = Self { person, session, now: 0, sent: Vec::new(), next: 10, beat: 0 };

@@ -1,6 +1,6 @@
 //! Tests the environment variables, messages and configuration errors described in docs/devices/adapter.md.
 
-use brigade::protocol::{Action, Condition, Mode, Op, TaskStart, TaskState};
+use brigade::protocol::{Action, Condition, Mode};
 
 use crate::robot::process::{brigade, run};
 use crate::robot::rig::{ROBOT, Rig};
@@ -27,23 +27,6 @@ async fn status_command_reports_state_and_device_stops_if_output_is_empty() {
     assert_eq!((state.mode, state.estop, state.holds.len()), (Mode::Manual, true, 1));
     rig.write_file("machine.sh", "");
     controller.wait_for_state("arm", |state| state.cond == Condition::Stopped).await;
-}
-
-#[tokio::test]
-async fn held_task_is_reported_as_paused_only_while_machine_is_paused() {
-    let keys = "exec = 'sleep 120; echo'\nstop = 'true'\nstatus = 'sh machine.sh'";
-    let rig = Rig::start(&format!("{ROBOT}{keys}"), "echo {}");
-    let mut controller = rig.connect_controller().await;
-    controller.wait_until_ready("arm").await;
-    controller.start("arm", TaskStart { max_ms: None, ..task("prep", Action::Prep, 1) });
-    controller.until_task("arm", "1.0.0-prep", TaskState::Running).await;
-    controller.instruct("arm", Op::Hold);
-    let state = controller.wait_for_state("arm", |state| state.cond == Condition::Held).await;
-    assert_eq!(state.tasks[0].st, TaskState::Running);
-    for (is_paused, expected) in [(true, TaskState::Paused), (false, TaskState::Running)] {
-        rig.write_file("machine.sh", &format!(r#"echo '{{"paused": {is_paused}}}'"#));
-        controller.until_task("arm", "1.0.0-prep", expected).await;
-    }
 }
 
 #[test]

@@ -8,6 +8,8 @@ mod conformance;
 mod demo;
 mod failures;
 mod firmware;
+mod heat;
+mod holds;
 mod interface;
 mod kills;
 mod menu;

@@ -33,7 +33,7 @@ class Device(ABC):
         return {}
 
     def hold(self, is_held: bool) -> None:
-        """Pauses or resumes the running action, without waiting. Report a pause with `paused` in `status`. By default, the action continues."""
+        """Pauses or resumes the running action, without waiting. Unless `status` reports `paused` within a second, a robot gets `stop`."""
 
 
 class Robot(Device):

@@ -382,6 +382,10 @@ impl Device for Machine {
         self.is_held = held;
     }
 
+    fn pauses_on_hold(&self) -> bool {
+        true
+    }
+
     fn on_overdue(&mut self, now: Millis, lane: Lane) {
         // The pizza is burnt by now, but it won't catch fire once the heat is off.
         self.world.pass_time(now);

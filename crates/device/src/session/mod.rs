@@ -37,6 +37,9 @@ use brigade_protocol::{
     LeaderState, Leaf, Lease, Message, Millis, State,
 };
 
+/// Time that a robot has to confirm a pause.
+const PAUSE_MS_MAX: Millis = 1_000;
+
 /// The protocol state of a device, from power-up to power-down.
 #[derive(Debug)]
 pub struct Session {
@@ -64,6 +67,8 @@ pub struct Session {
     reports_selftest: bool,
     has_watchdog: bool,
     pauses_on_hold: bool,
+    /// When a robot's running tasks are stopped. Set only while it is on hold, and has not confirmed a pause.
+    stop_at: Option<Millis>,
     malformed: u64,
     headline: Option<protocol::Headline>,
     is_changed: bool,
@@ -98,7 +103,8 @@ impl Session {
             selftest: None,
             reports_selftest: false,
             has_watchdog: true,
-            pauses_on_hold: true,
+            pauses_on_hold: false,
+            stop_at: None,
             malformed: 0,
             headline: None,
             is_changed: false,
@@ -226,7 +232,7 @@ impl Session {
     pub fn next_deadline(&self, now: Millis) -> Option<Millis> {
         let beat = self.is_connected.then(|| self.pulse.next_at());
         let watchdog = self.has_watchdog.then(|| self.tasks.next_watchdog()).flatten();
-        [beat, watchdog, self.tasks.next_due(now), self.overdue.next_at()].into_iter().flatten().min()
+        [beat, watchdog, self.stop_at, self.tasks.next_due(now), self.overdue.next_at()].into_iter().flatten().min()
     }
 
     /// Returns the complete state, as it is published.
@@ -264,7 +270,7 @@ impl Session {
         self.has_watchdog = is_on;
     }
 
-    /// Sets whether running tasks are reported as PAUSED during a hold. Defaults to true.
+    /// Sets whether the machine pauses during a hold, so that its tasks are reported as PAUSED. Defaults to false.
     pub fn set_pausing(&mut self, pauses: bool) {
         if std::mem::replace(&mut self.pauses_on_hold, pauses) != pauses && self.holding.is_held() {
             self.tasks.pause(pauses);
@@ -361,6 +367,7 @@ impl Session {
     fn finish(&mut self, now: Millis) -> Vec<Output> {
         self.expire(now);
         self.watch(now);
+        self.enforce_hold(now);
         for lane in self.overdue.due(now) {
             self.is_changed = true;
             self.out.push(Output::Overdue(lane));
@@ -393,6 +400,20 @@ impl Session {
                 self.out.push(Output::Stop(attempt));
             }
         }
+    }
+
+    /// Rule H6. A task that takes long to stop is stopped again each second, which is harmless.
+    fn enforce_hold(&mut self, now: Millis) {
+        let is_moving = self.facts.kind.is_robot() && self.holding.is_held() && self.tasks.is_moving();
+        self.stop_at = match self.stop_at {
+            _ if !is_moving => None,
+            Some(at) if now < at => Some(at),
+            Some(_) => {
+                self.out.extend(self.tasks.list_running().map(Output::StopForHold));
+                Some(now + PAUSE_MS_MAX)
+            }
+            None => Some(now + PAUSE_MS_MAX),
+        };
     }
 
     fn start_ready_tasks(&mut self, now: Millis) {

@@ -11,6 +11,8 @@ pub enum Output {
     Start(TaskStart),
     /// Stop this task safely.
     Stop(Attempt),
+    /// Robot: stop this task, because it has not paused within a second of a hold.
+    StopForHold(Attempt),
     /// Pause all pausable work if true, or resume it if false.
     Hold(bool),
     /// Oven: the pizza in this slot is overdue; call `Device::on_overdue`.

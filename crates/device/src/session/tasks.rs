@@ -126,6 +126,10 @@ impl Tasks {
         self.tasks.iter().any(|task| task.state == TaskState::Running)
     }
 
+    pub(super) fn list_running(&self) -> impl Iterator<Item = Attempt> {
+        self.tasks.iter().filter(|task| task.state == TaskState::Running).map(|task| task.attempt.clone())
+    }
+
     /// Returns true if this lane has a task that is waiting, running or paused.
     pub(super) fn is_busy(&self, lane: Lane) -> bool {
         self.tasks.iter().any(|task| task.lane() == Some(lane) && !task.state.is_over())

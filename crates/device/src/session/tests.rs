@@ -85,7 +85,7 @@ impl Bench {
         for output in outputs {
             match output {
                 Output::Start(task) => self.started.push(task.attempt.id.to_string()),
-                Output::Stop(attempt) => self.stopped.push(attempt.id.to_string()),
+                Output::Stop(attempt) | Output::StopForHold(attempt) => self.stopped.push(attempt.id.to_string()),
                 Output::Overdue(lane) => self.overdue.push(lane),
                 Output::Publish(Message::Heartbeat(beat)) => self.last_beat = beat.seq,
                 Output::Publish(Message::State(_)) => self.states += 1,
@@ -490,6 +490,7 @@ fn finished_task_never_changes_state() {
 #[test]
 fn hold_pauses_tasks_but_not_bakes() {
     let mut bench = Bench::running(BeforeOven, task("t", Action::Prep));
+    bench.session.set_pausing(true);
     bench.cmd(Op::Hold);
     assert_eq!(bench.task_state("t"), Some(TaskState::Paused));
     bench.cmd(Op::Resume);
@@ -503,6 +504,30 @@ fn hold_pauses_tasks_but_not_bakes() {
     oven.hold_pizza(None);
     oven.cmd(Op::Hold);
     assert_eq!(oven.task_state("b"), Some(TaskState::Running));
+}
+
+#[test]
+fn robot_that_has_not_paused_after_a_second_is_stopped() {
+    for (kind, action, pauses, is_resumed, stops) in [
+        (BeforeOven, Action::Prep, false, false, 1),
+        (BeforeOven, Action::Prep, true, false, 0),
+        (BeforeOven, Action::Prep, false, true, 0),
+        (DeviceKind::Camera, Action::Inspect, false, false, 0),
+    ] {
+        let mut bench = Bench::running(kind, task("t", action));
+        bench.session.set_watchdog(false);
+        bench.cmd(Op::Hold);
+        let outputs = bench.session.tick(bench.now + 999);
+        bench.take(outputs);
+        assert!(bench.stopped.is_empty());
+        bench.session.set_pausing(pauses);
+        if is_resumed {
+            bench.cmd(Op::Resume);
+        }
+        let outputs = bench.session.tick(bench.now + 1_000);
+        bench.take(outputs);
+        assert_eq!(bench.stopped.len(), stops, "{kind:?} {pauses} {is_resumed}");
+    }
 }
 
 #[test]

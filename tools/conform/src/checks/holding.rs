@@ -3,7 +3,7 @@
 use super::super::bench::Bench;
 use super::super::seen::Seen;
 use super::super::work::LONG_MS;
-use super::super::{Stop, expect};
+use super::super::{Stop, expect, skip};
 use brigade_protocol::{Condition, Id, Lease, Op, TaskState, ZoneOp};
 
 impl Bench {
@@ -36,7 +36,8 @@ pub(super) async fn device_is_held_by_instruction(bench: &mut Bench) -> Result<(
     bench.instruct(Op::Resume);
     bench.expect_hold(false, "after a resume via cmd").await?;
     let st = bench.wait_for_end(&task.attempt).await?;
-    expect(matches!(st, TaskState::Finished | TaskState::Failed), || {
+    let is_stopped_by_hold = st == TaskState::Cancelled && bench.facts().kind.is_robot();
+    expect(is_stopped_by_hold || matches!(st, TaskState::Finished | TaskState::Failed), || {
         ("the task to run to completion".to_owned(), format!("{st:?}"))
     })
 }
@@ -85,4 +86,21 @@ pub(super) async fn zone_resume_ends_lease_hold(bench: &mut Bench) -> Result<(),
     bench.send_zone_command(ZoneOp::Resume, None);
     let cond = bench.fresh_state().await?.cond;
     expect(cond != Condition::Held, || ("HELD to clear after a resume via all/cmd".to_owned(), format!("{cond:?}")))
+}
+
+pub(super) async fn robot_pauses_or_stops_on_hold(bench: &mut Bench) -> Result<(), Stop> {
+    /// The time that a robot has to pause.
+    const PAUSE_MS: u64 = 1_000;
+    if !bench.facts().kind.is_robot() {
+        return skip("this device is not a robot");
+    }
+    let limit_ms = PAUSE_MS + bench.limit_ms();
+    let task = bench.task(limit_ms + LONG_MS);
+    bench.run_task(&task).await?;
+    bench.wait_for_motion().await?;
+    bench.hold().await?;
+    let halted = |seen: &Seen| seen.task(&task.attempt).filter(|st| *st == TaskState::Paused || st.is_over());
+    bench.wait_for("PAUSED or CANCELLED after a hold", limit_ms, halted).await?;
+    bench.instruct(Op::Resume);
+    bench.wait_for_end(&task.attempt).await.map(drop)
 }

@@ -107,6 +107,7 @@ checks! {
     "H3" holding::device_is_held_by_lease;
     "H4" holding::later_lease_ends_zone_hold;
     "H5" holding::zone_resume_ends_lease_hold;
+    "H6" holding::robot_pauses_or_stops_on_hold;
     "R12.1" forgery::forged_messages_are_ignored;
     "R12.2" forgery::message_with_used_counter_is_ignored;
     "R12.3" forgery::resume_older_than_lease_is_ignored;

@@ -14,7 +14,7 @@ use crate::flaws::Flaw;
 use crate::support::{failures, judge, judge_signed, reasons, try_to_judge};
 
 /// Test cases. Each consists of a flaw, the kind of device, the rule that the flaw breaks, and other rules that the flaw may also break.
-const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
+const CASES: [(Flaw, DeviceKind, &str, &[&str]); 88] = [
     (Flaw::WrongClientId, DeviceKind::Camera, "C2", &[]),
     (Flaw::NoWill, DeviceKind::Camera, "R1.1", &[]),
     (Flaw::WillWithWrongN, DeviceKind::Camera, "M4", &[]),
@@ -101,6 +101,7 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     // The device only pretends to be on hold, and still accepts tasks. It also does not check the boot ID, epoch or ordering of hold
     // instructions.
     (Flaw::PretendsToBeHeld, DeviceKind::Camera, "H1", &["R2.3", "R2.4", "R2.8", "R5.2", "R5.7", "R8.3"]),
+    (Flaw::MovesDuringHold, DeviceKind::BeforeOven, "H6", &[]),
     (Flaw::HoldPausesWatchdog, DeviceKind::Camera, "R9.3", &[]),
     (Flaw::IgnoresCancellation, DeviceKind::BeforeOven, "R10.1", &[]),
     // The R7.3 check also fails, because it waits for eight tasks to be reported as cancelled.

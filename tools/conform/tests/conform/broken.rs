@@ -67,6 +67,7 @@ impl FlawedDevice {
         let now = clock::boottime_ms();
         let mut session = Session::new(now, boot, machine.facts(), machine.status(now));
         session.set_watchdog(flaw != Flaw::NoWatchdog);
+        session.set_pausing(flaw != Flaw::MovesDuringHold);
         Self {
             flaw,
             kitchen: kitchen.parse().unwrap(),
@@ -225,6 +226,9 @@ impl FlawedDevice {
                 Output::Publish(message) => self.publish(message),
                 Output::Start(task) => self.machine.start(self.now, &task),
                 Output::Stop(attempt) => self.machine.stop(self.now, &attempt),
+                // Only a device with this flaw fails to pause.
+                Output::StopForHold(_) => {}
+                Output::Hold(_) if self.flaw == Flaw::MovesDuringHold => {}
                 Output::Hold(is_held) => self.machine.hold(self.now, is_held),
                 Output::SetProgram(program) => self.machine.set_program(self.now, &program),
                 Output::HeatOff(lane) => self.machine.heat_off(self.now, lane),

@@ -75,6 +75,7 @@ pub enum Flaw {
     ZoneResumeKeepsLeaseHold,
     PretendsToBeHeld,
     HoldPausesWatchdog,
+    MovesDuringHold,
     IgnoresCancellation,
     ReportsCancelledAsExpired,
     IgnoresNewHeartbeatInterval,

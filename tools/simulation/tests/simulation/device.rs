@@ -88,7 +88,8 @@ impl Simulation {
             adapter.restart(self.now);
             status = adapter.relay(self.now, &self.world, status, &[]);
         }
-        let session = Session::new(shown, boot, self.devices[device].facts.clone(), status);
+        let mut session = Session::new(shown, boot, self.devices[device].facts.clone(), status);
+        session.set_pausing(machine.pauses_on_hold());
         self.devices[device].running = Some((machine, session));
         self.trace.note(|| format!("{} has power", self.devices[device].id));
         self.reconnect_to_next_broker(device);
@@ -264,7 +265,7 @@ impl Simulation {
                 self.ambush_start(device, &task);
                 self.wake_device(device, 1);
             }
-            Output::Stop(attempt) => machine.stop(now, &attempt),
+            Output::Stop(attempt) | Output::StopForHold(attempt) => machine.stop(now, &attempt),
             Output::Hold(is_held) => {
                 machine.hold(now, is_held);
                 self.motions.note_hold(&it.id, is_held);
