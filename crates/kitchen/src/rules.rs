@@ -170,6 +170,10 @@ impl Rules {
     pub const KEPT_PRECAUTIONS: Self = Self(12);
     /// A kitchen applies only what the backend has changed in a recipe (`backend::following`).
     pub const FOLLOWED_RECIPES: Self = Self(12);
+    /// A hold with a reason updates its owner's hold, and replaces those that it names (`people::holds`).
+    pub const SIGNED_HOLDS: Self = Self(12);
+    /// The slots of an oven share one door, unless the settings say otherwise (`schedule::access`).
+    pub const SHARED_DOORS: Self = Self(12);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(12);
 }
@@ -445,6 +449,10 @@ predicates! {
     keeps_precautions: Self::KEPT_PRECAUTIONS,
     /// The kitchen remembers the backend's recipes, and applies their changes.
     follows_recipes: Self::FOLLOWED_RECIPES,
+    /// A person can add a name and a reason to a hold without ending it.
+    signs_holds: Self::SIGNED_HOLDS,
+    /// An oven has one door by default.
+    assumes_one_door: Self::SHARED_DOORS,
     /// The retention spares an order that has been assigned again, or opened again.
     spares_repeated_orders: Self(12),
     /// A printer's fault can be a label that waits to be taken, or one that is too short.

@@ -112,9 +112,12 @@ pub struct Settings {
     /// The same for ovens.
     #[serde(skip_serializing_if = "is_zero")]
     pub oven_cleaning_ms: Millis,
-    /// Ovens that admit one arm at a time, whichever slots the arms use. Since rules version 10.
+    /// Ovens that admit one arm at a time, even if they are conveyors, or in `multi_door_ovens`. Since rules version 10.
     #[serde(skip_serializing_if = "is_zero")]
     pub one_door_ovens: BTreeSet<DeviceId>,
+    /// Ovens in which each slot has its own door, so that several arms may work there at once. Since rules version 12.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub multi_door_ovens: BTreeSet<DeviceId>,
     /// If true, a person must claim an incident before they are told to reach in, and robots may settle it until then. Since rules version
     /// 11.
     #[serde(skip_serializing_if = "is_zero")]
@@ -155,6 +158,7 @@ impl Default for Settings {
             robot_cleaning_ms: 0,
             oven_cleaning_ms: 0,
             one_door_ovens: BTreeSet::new(),
+            multi_door_ovens: BTreeSet::new(),
             guarded_cell: false,
             label_printer: String::new(),
         }
@@ -179,6 +183,9 @@ pub const KEPT_MIN: u32 = 100;
 impl Settings {
     /// Returns the oldest rules version that supports these settings.
     pub fn since(&self) -> Rules {
+        if !self.multi_door_ovens.is_empty() {
+            return Rules::SHARED_DOORS;
+        }
         if !self.label_printer.is_empty() {
             return Rules::PRINTED_LABELS;
         }
@@ -206,6 +213,9 @@ impl Settings {
     pub fn under(&self, rules: Rules) -> Self {
         let mut settings = self.clone();
         settings.guarded_cell &= rules.has_guarded_cells();
+        if !rules.assumes_one_door() {
+            settings.multi_door_ovens.clear();
+        }
         if !rules.prints_labels() {
             settings.label_printer.clear();
         }
@@ -271,8 +281,10 @@ impl Settings {
         if !self.label_printer.is_empty() && !is_address(&self.label_printer) {
             return Err(Violation::Printer.into());
         }
-        if let value @ 1_001.. = self.one_door_ovens.len() as u64 {
-            return Err(Violation::Setting { name: "one_door_ovens".to_owned(), value, min: 0, max: 1_000 }.into());
+        for (name, ovens) in [("one_door_ovens", &self.one_door_ovens), ("multi_door_ovens", &self.multi_door_ovens)] {
+            if let value @ 1_001.. = ovens.len() as u64 {
+                return Err(Violation::Setting { name: name.to_owned(), value, min: 0, max: 1_000 }.into());
+            }
         }
         let kept = [
             ("archive_orders_max", self.archive_orders_max),

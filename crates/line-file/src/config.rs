@@ -46,6 +46,9 @@ pub struct Line {
     /// The number of slots on each shelf. Only for `brigade demo` and `brigade simulate`: a real kitchen has the setting `shelves`.
     #[serde(default)]
     pub shelves: BTreeMap<DeviceId, Lane>,
+    /// The ovens in which each slot has its own door. Like `shelves`, it stands for the kitchen's setting of this name.
+    #[serde(default)]
+    pub multi_door_ovens: Vec<DeviceId>,
     #[serde(rename = "device", default)]
     pub devices: Vec<DeviceLine>,
 }
@@ -194,6 +197,7 @@ impl Line {
             orphan_ms: None,
             seed: 0,
             shelves: BTreeMap::new(),
+            multi_door_ovens: Vec::new(),
             devices,
         }
     }

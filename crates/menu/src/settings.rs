@@ -47,18 +47,23 @@ fn is_zero(ms: &Millis) -> bool {
 macro_rules! settings {
     ($($(#[$about:meta])* $name:ident: $type:ty,)*) => {
         /// The kitchen's settings. An update must include every setting except `burn_price`, `overdue_ms`, `preheat_ms`,
-        /// `one_door_ovens`, `guarded_cell`, `label_printer` and the cleaning times, which are optional.
+        /// the two lists of ovens, `guarded_cell`, `label_printer` and the cleaning times, which are optional.
         #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
         #[serde(deny_unknown_fields)]
         #[schema(as = SettingsBody)]
         #[non_exhaustive]
         pub struct AllSettings {
             $($(#[$about])* pub $name: $type,)*
-            /// Ovens that admit one arm at a time. Omitted while the list is empty. An update without this setting keeps the list, so
-            /// send `[]` to clear it. Requires rules version 10.
+            /// Ovens that admit one arm at a time, even if they are conveyors, or in `multi_door_ovens`. Omitted while the list is empty.
+            /// An update without this setting keeps the list, so send `[]` to clear it. Requires rules version 10.
             #[serde(default, skip_serializing_if = "Option::is_none")]
             #[schema(value_type = Vec<Id>, max_items = 1_000, required = false)]
             pub one_door_ovens: Option<BTreeSet<DeviceId>>,
+            /// Ovens in which each slot has its own door, so that several arms may work there at once. It is omitted and kept like
+            /// `one_door_ovens`. Requires rules version 12.
+            #[serde(default, skip_serializing_if = "Option::is_none")]
+            #[schema(value_type = Vec<Id>, max_items = 1_000, required = false)]
+            pub multi_door_ovens: Option<BTreeSet<DeviceId>>,
             /// If true, staff must claim an incident before they reach in, and robots may settle it until then. Omitted while false. An
             /// update without this setting keeps it. Requires rules version 11.
             #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -74,8 +79,10 @@ macro_rules! settings {
         impl From<&Settings> for AllSettings {
             fn from(settings: &Settings) -> Self {
                 let one_door_ovens = Some(settings.one_door_ovens.clone()).filter(|ovens| !ovens.is_empty());
+                let multi_door_ovens = Some(settings.multi_door_ovens.clone()).filter(|ovens| !ovens.is_empty());
+                let guarded_cell = settings.guarded_cell.then_some(true);
                 let label_printer = Some(settings.label_printer.clone()).filter(|host| !host.is_empty());
-                Self { $($name: settings.$name.clone(),)* one_door_ovens, label_printer, guarded_cell: settings.guarded_cell.then_some(true) }
+                Self { $($name: settings.$name.clone(),)* one_door_ovens, multi_door_ovens, label_printer, guarded_cell }
             }
         }
 
@@ -83,8 +90,10 @@ macro_rules! settings {
             /// Returns the settings that replace `current`. A client that does not know `one_door_ovens` must not open an oven to two arms.
             pub fn replace(self, current: &Settings) -> Settings {
                 let one_door_ovens = self.one_door_ovens.unwrap_or_else(|| current.one_door_ovens.clone());
+                let multi_door_ovens = self.multi_door_ovens.unwrap_or_else(|| current.multi_door_ovens.clone());
+                let guarded_cell = self.guarded_cell.unwrap_or(current.guarded_cell);
                 let label_printer = self.label_printer.unwrap_or_else(|| current.label_printer.clone());
-                Settings { $($name: self.$name,)* one_door_ovens, label_printer, guarded_cell: self.guarded_cell.unwrap_or(current.guarded_cell) }
+                Settings { $($name: self.$name,)* one_door_ovens, multi_door_ovens, label_printer, guarded_cell }
             }
         }
 

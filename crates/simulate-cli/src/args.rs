@@ -128,11 +128,16 @@ pub struct Args {
     /// An after-oven robot parks a pizza on the shelf when another pizza would otherwise burn.
     #[arg(long, value_name = "SLOTS", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..=16))]
     pub shelf: u8,
-    /// Let only one arm at a time into each oven
+    /// Give each oven one door, whatever the line file says
     ///
     /// This is the setting `one_door_ovens`, for all ovens but conveyors.
     #[arg(long)]
     pub one_door: bool,
+    /// Give each oven slot its own door
+    ///
+    /// This is the setting `multi_door_ovens`, for all ovens but conveyors.
+    #[arg(long, conflicts_with = "one_door")]
+    pub multi_door: bool,
     /// Vary the duration of each action by up to this percentage
     #[arg(long, value_name = "PERCENT", default_value = "0", value_parser = within::<0, 90>)]
     pub noise: f64,

@@ -10,7 +10,8 @@ use brigade_simulate::{Floor, LinePlan};
 pub fn read_floor(path: &Path) -> Result<Floor, Error> {
     let line = Line { speed_pct: 100, ..Line::load(path)? };
     let devices = line.devices.iter().map(|device| (device.id.clone(), to_facts(&line.describe_device(device))));
-    Ok(Floor::new(path.display().to_string(), devices, line.shelves.clone()))
+    let floor = Floor::new(path.display().to_string(), devices, line.shelves.clone());
+    Ok(Floor { multi_door_ovens: line.multi_door_ovens, ..floor })
 }
 
 /// Parses counts such as `2/4/2`, the name of a ready-made line, or the path of a line file.

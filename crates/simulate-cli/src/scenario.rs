@@ -80,6 +80,7 @@ impl Scenario {
             arrivals,
             settings: Settings {
                 one_door_ovens: line.list_deck_ovens().into_iter().filter(|_| args.one_door).collect(),
+                multi_door_ovens: line.list_deck_ovens().into_iter().filter(|_| args.multi_door).collect(),
                 ..settings(args, policy)
             },
             failures: args.failures(),

@@ -14,6 +14,7 @@ pub struct Floor {
     pub name: String,
     pub devices: Vec<Device>,
     pub shelves: BTreeMap<DeviceId, Lane>,
+    pub multi_door_ovens: Vec<DeviceId>,
 }
 
 impl Floor {
@@ -26,7 +27,14 @@ impl Floor {
             name,
             devices: devices.into_iter().map(|(id, facts)| Device::new(id, facts, Standing::Adopted)).collect(),
             shelves,
+            multi_door_ovens: Vec::new(),
         }
+    }
+
+    /// Adds the line's shelves and doors to a kitchen's settings.
+    pub fn furnish(&self, settings: &mut brigade_kitchen::Settings) {
+        settings.shelves.extend(self.shelves.clone());
+        settings.multi_door_ovens.extend(self.multi_door_ovens.clone());
     }
 
     pub fn list_able(&self, action: Action) -> impl Iterator<Item = &Device> {
@@ -46,6 +54,11 @@ impl Floor {
         let refuse = |why: String| BadPlan(format!("line {} {why}", self.name));
         let settings = brigade_kitchen::Settings { shelves: self.shelves.clone(), ..Default::default() };
         settings.check().map_err(|why| refuse(format!("is invalid: {why}")))?;
+        if let Some(id) =
+            self.multi_door_ovens.iter().find(|id| self.list_able(Action::Bake).all(|oven| oven.id != **id))
+        {
+            return Err(refuse(format!("lists {id} in multi_door_ovens, but has no such oven")));
+        }
         for device in &self.devices {
             self.check_device(device).map_err(|why| refuse(format!("is invalid: {} {why}", device.id)))?;
         }

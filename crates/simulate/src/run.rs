@@ -121,7 +121,7 @@ impl<'a> Simulation<'a> {
         self.apply(Command::RaiseRules { to: self.plan.rules });
         // Simulated guests never leave, so nobody needs to be asked about an overdue order.
         let mut settings = brigade_kitchen::Settings { overdue_ms: 0, ..self.plan.settings.clone() };
-        settings.shelves.extend(self.plan.line.floor.into_iter().flat_map(|floor| floor.shelves.clone()));
+        self.plan.line.floor.into_iter().for_each(|floor| floor.furnish(&mut settings));
         self.apply(Command::Configure { settings: settings.under(self.plan.rules) });
         for recipe in self.plan.menu.clone() {
             self.apply(Command::PutRecipe { recipe });

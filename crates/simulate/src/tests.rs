@@ -136,8 +136,10 @@ fn oven_with_one_door_admits_one_arm_and_burns_nothing() {
         visits.sort_by_key(|span| span.from);
         visits.windows(2).filter(|pair| pair[1].from < pair[0].until).count()
     };
-    assert!(count_overlaps(&run(&plan)) > 0);
-    plan.settings.one_door_ovens = plan.line.list_deck_ovens().into_iter().collect();
     let outcome = run(&plan);
     assert_eq!((count_overlaps(&outcome), outcome.packed, outcome.remade), (0, 30, 0), "{:?}", outcome.remade_by);
+    plan.settings.multi_door_ovens = plan.line.list_deck_ovens().into_iter().collect();
+    assert!(count_overlaps(&run(&plan)) > 0);
+    plan.settings.one_door_ovens = plan.settings.multi_door_ovens.clone();
+    assert_eq!(count_overlaps(&run(&plan)), 0);
 }

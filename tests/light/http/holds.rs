@@ -83,6 +83,27 @@ async fn shared_hold_lasts_until_last_owner_resumes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn signing_hold_replaces_only_hold_that_it_names() {
+    let (_site, ann, bob) = open_with_two_operators().await;
+    let hold = async |user: &User, body| {
+        let view = user.post("/v1/kitchen/hold", body).await.expect(StatusCode::OK);
+        let describe =
+            |hold: &Value| format!("{}/{}", hold["owner"].as_str().unwrap(), hold["reason"].as_str().unwrap());
+        Vec::from_iter(view["holds"].as_array().unwrap().iter().map(describe))
+    };
+    hold(&ann, json!({ "actor": "screen 1" })).await;
+    hold(&ann, json!({ "actor": "screen 2" })).await;
+    assert_eq!(
+        hold(&bob, json!({ "override": ["ann: screen 1"] })).await,
+        ["ann: screen 1/", "ann: screen 2/", "bob/"]
+    );
+    let signed = json!({ "actor": "ann", "reason": "noise", "override": ["ann: screen 1"] });
+    assert_eq!(hold(&ann, signed).await, ["ann: screen 2/", "bob/", "ann/noise"]);
+    hold(&bob, json!({ "reason": "smoke" })).await;
+    assert_eq!(hold(&bob, json!({})).await, ["ann: screen 2/", "bob/smoke", "ann/noise"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn other_directives_do_not_lift_hold_or_maintenance() {
     let (_site, ann, bob) = open_with_two_operators().await;
     for (device, stop, _) in &STOPS[..2] {

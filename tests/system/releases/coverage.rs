@@ -150,6 +150,8 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
         "DOUBTS" => step.asks(|question| matches!(question, Question::BakeUnconfirmed { .. })),
         "KEPT_PRECAUTIONS" => step.asks(|question| matches!(question, Question::PrecautionKept(_))),
         "FOLLOWED_RECIPES" => matches!(entry.command, Command::FollowRecipe(_)) && applied.reply == Reply::Done,
+        "SIGNED_HOLDS" => matches!(entry.command, Command::HoldZone { held: true, .. }) && step.differs_from(Rules::ERASED_GUESTS),
+        "SHARED_DOORS" => after.attempts().any(|attempt| after.settings().multi_door_ovens.contains(&attempt.device)),
         "HANDOVERS" => after.orders().any(|order| !order.handover.phone.is_empty()),
         "PRINTED_LABELS" => after.print_queue().is_some_and(|queue| queue.labels.iter().any(|label| label.tries > 0)),
         "ERASED_GUESTS" => after.guest_retention().erased_upto > 0,

@@ -1,4 +1,4 @@
-//! Tests the settings `one_door_ovens` and `guarded_cell` through the API.
+//! Tests the settings for doors, and `guarded_cell` through the API.
 
 use brigade_testkit::process::Kitchen;
 use serde_json::json;
@@ -11,15 +11,17 @@ fn door_needs_known_oven_and_survives_client_that_does_not_know_it() {
     let _oven = kitchen.start_device("oven", "");
     kitchen.wait_for_field("/v1/devices/x1", "state", "IDLE");
     let released = kitchen.get(PATH).body;
-    let put = |ovens: &[&str]| {
-        let mut settings = released.clone();
-        settings["one_door_ovens"] = json!(ovens);
-        kitchen.put(PATH, settings.to_string())
-    };
-    assert_eq!(put(&["x2"]).status, 404);
-    assert_eq!(put(&["x1"]).status, 200);
-    assert_eq!(kitchen.put(PATH, released.to_string()).body["one_door_ovens"], json!(["x1"]));
-    assert_eq!(put(&[]).body, released);
+    for name in ["one_door_ovens", "multi_door_ovens"] {
+        let put = |ovens: &[&str]| {
+            let mut settings = released.clone();
+            settings[name] = json!(ovens);
+            kitchen.put(PATH, settings.to_string())
+        };
+        assert_eq!(put(&["x2"]).status, 404);
+        assert_eq!(put(&["x1"]).status, 200);
+        assert_eq!(kitchen.put(PATH, released.to_string()).body[name], json!(["x1"]));
+        assert_eq!(put(&[]).body, released);
+    }
 }
 
 #[test]

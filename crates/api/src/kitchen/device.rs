@@ -36,6 +36,10 @@ declare! {
         pub life: String,
         /// Whether the device is on hold, either individually or as part of its zone.
         pub held: bool,
+        /// True for a robot on hold that has not confirmed that it stands still.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        #[schema(required = false)]
+        pub stopping: bool,
         /// The people who have put this device on hold or into maintenance. Holds that apply to a whole zone are listed at `/v1/kitchen`.
         #[serde(default)]
         #[schema(required = true)]

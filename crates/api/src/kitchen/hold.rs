@@ -37,8 +37,8 @@ pub struct ZoneBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(max_length = 200)]
     pub reason: Option<String>,
-    /// Names of other people whose holds should be released, exactly as listed in `holds`. Requires a reason, and applies only when
-    /// resuming.
+    /// Names of other people whose holds should be released, exactly as listed in `holds`. Requires a reason. With a hold, your
+    /// own hold takes their place.
     #[serde(default, rename = "override", skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 8)]
     pub overrides: Vec<String>,

@@ -52,6 +52,10 @@ declare! {
         pub devices_silent: bool,
         /// Zones that are on hold. An empty name means the whole kitchen.
         pub held_zones: Vec<String>,
+        /// The robots on hold that have not confirmed that they stand still. Omitted if there are none.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        #[schema(required = false)]
+        pub stopping: Vec<String>,
         /// People who have put a zone or the whole kitchen on hold. Always empty for callers with the `shop` role.
         #[serde(default)]
         #[schema(required = true)]

@@ -291,9 +291,9 @@ impl Site {
     }
 }
 
-/// Gives a kitchen the shelves of its line, and a menu for the ovens' programs.
+/// Gives a kitchen the shelves and doors of its line, and a menu for the ovens' programs.
 fn furnish(config: &mut Config, floor: &Floor) {
-    config.settings.shelves.extend(floor.shelves.clone());
+    floor.furnish(&mut config.settings);
     config.menu.recipes = built_in_menu();
     floor.assign_programs(&mut config.menu.recipes);
 }

@@ -115,6 +115,18 @@ fn may_be_moving(kitchen: &Kitchen, robot: &Device, station: &DeviceId) -> bool 
     !is_paused && (is_testing || attempts.any(is_here))
 }
 
+/// Returns true if the device is a robot on hold that has not confirmed that it stands still.
+pub(crate) fn is_stopping(kitchen: &Kitchen, robot: &Device) -> bool {
+    if !is_robot(robot) || !kitchen.is_held(&robot.id) {
+        return false;
+    }
+    let is_heard = robot.life == Life::Live && robot.fence == kitchen.epoch();
+    let may_start = !is_heard || matches!(robot.condition, Condition::Idle | Condition::Execute);
+    let mut attempts = kitchen.attempts.values().filter(|attempt| attempt.device == robot.id);
+    let has_paused = is_heard && kitchen.pauses.contains(&robot.id);
+    !has_paused && attempts.any(|attempt| may_start || attempt.started_at.is_some())
+}
+
 /// Returns true if something other than this kitchen can move the robot.
 fn is_out_of_hand(robot: &Device) -> bool {
     robot.uncontrolled.is_some() || (robot.boot.is_some() && robot.mode != Mode::Automatic)

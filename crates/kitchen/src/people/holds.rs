@@ -76,7 +76,8 @@ impl Holds {
         self.rows.get(target).map_or(&[], Vec::as_slice)
     }
 
-    /// Adds a hold for the caller, unless they already have one. Returns true if it was added.
+    /// Adds a hold for the caller, unless they already have one. A reason replaces their earlier one, and lets the hold replace those that
+    /// the caller overrides. Returns true if anything has changed.
     pub(crate) fn add(
         &mut self,
         target: &HoldTarget,
@@ -85,15 +86,27 @@ impl Holds {
         wall: u64,
     ) -> Result<bool, Denial> {
         let mut holds = self.on(target).to_vec();
-        if !rules.records_hold_owners() || holds.iter().any(|hold| hold.owner == caller.actor) {
+        if !rules.records_hold_owners() {
             return Ok(false);
         }
-        if holds.len() >= HOLDS_MAX {
-            return Err(Violation::TooManyHolds { target: target.clone(), max: HOLDS_MAX }.into());
+        if rules.signs_holds() && !caller.reason.trim().is_empty() {
+            holds.retain(|hold| hold.owner == caller.actor || !caller.overrides.contains(&hold.owner));
+            holds
+                .iter_mut()
+                .filter(|hold| hold.owner == caller.actor)
+                .for_each(|own| own.reason.clone_from(&caller.reason));
         }
-        holds.push(Hold { owner: caller.actor.clone(), reason: caller.reason.clone(), since_wall: wall });
-        self.rows.insert(target.clone(), holds);
-        Ok(true)
+        if holds.iter().all(|hold| hold.owner != caller.actor) {
+            if holds.len() >= HOLDS_MAX {
+                return Err(Violation::TooManyHolds { target: target.clone(), max: HOLDS_MAX }.into());
+            }
+            holds.push(Hold { owner: caller.actor.clone(), reason: caller.reason.clone(), since_wall: wall });
+        }
+        let has_changed = holds != self.on(target);
+        if has_changed {
+            self.rows.insert(target.clone(), holds);
+        }
+        Ok(has_changed)
     }
 
     /// Releases only the caller's own hold, leaving other people's holds in place. Does nothing and returns false if the caller has no

@@ -16,7 +16,7 @@ mod zones;
 // Entry points for other folders.
 pub(crate) use audit::{record_removed_allergen, record_request};
 pub(crate) use claims::{claim_incident, end_waiting};
-pub(crate) use clearance::{find_clearance, works_at};
+pub(crate) use clearance::{find_clearance, is_stopping, works_at};
 pub(crate) use incidents::{
     ask_to_clear, close_cleared_lanes, close_incident, close_incidents_about, close_unanswered, decide_incident,
     raise_incident, raise_once, record_answer,

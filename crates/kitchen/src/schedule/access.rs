@@ -3,7 +3,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Attempt, AttemptState, DeviceId, Job, Kitchen, Millis, Pizza, PizzaState, Place, devices, work};
+use crate::{
+    Action, Attempt, AttemptState, DeviceId, Facts, Job, Kitchen, Millis, Pizza, PizzaState, Place, devices, work,
+};
 
 /// The direction of a transfer. On a conveyor, the two sides are different places.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,7 +22,18 @@ impl Side {
 }
 
 pub(crate) fn has_one_door(kitchen: &Kitchen, oven: &DeviceId) -> bool {
-    kitchen.settings().one_door_ovens.contains(oven)
+    let settings = kitchen.settings();
+    let is_deck = |facts: &Facts| facts.lanes.len() > 1 && facts.conveyor.is_none() && facts.can(Action::Bake);
+    settings.one_door_ovens.contains(oven)
+        || (kitchen.rules().assumes_one_door()
+            && kitchen.devices.get(oven).is_some_and(|device| is_deck(&device.facts))
+            && !settings.multi_door_ovens.contains(oven))
+}
+
+/// Returns the ovens that admit one arm at a time. Stored plans depend on their order.
+pub(crate) fn list_one_door_ovens(kitchen: &Kitchen) -> impl Iterator<Item = &DeviceId> {
+    let listed = &kitchen.settings().one_door_ovens;
+    listed.iter().chain(kitchen.devices.keys().filter(move |id| has_one_door(kitchen, id) && !listed.contains(*id)))
 }
 
 /// Returns true if two arms at these places could touch.

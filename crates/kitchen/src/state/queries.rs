@@ -41,6 +41,11 @@ impl Kitchen {
         people::find_clearance(self, station)
     }
 
+    /// Returns the robots that are on hold, but have not confirmed that they stand still.
+    pub fn list_stopping_robots(&self) -> impl Iterator<Item = &DeviceId> {
+        self.devices.values().filter(|device| people::is_stopping(self, device)).map(|robot| &robot.id)
+    }
+
     /// Returns how loudly an open incident must be shown.
     pub fn measure_urgency(&self, incident: &crate::Incident, now: Millis) -> crate::Urgency {
         people::measure_urgency(self, incident, now)

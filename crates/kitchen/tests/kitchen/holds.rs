@@ -24,6 +24,20 @@ fn hold_and_press_emergency_stop() -> Line {
 }
 
 #[test]
+fn robot_on_hold_is_stopping_until_its_task_has_ended() {
+    let mut line = Line::new(1, 1, 1, 0);
+    let list = |line: &Line| Vec::from_iter(line.kitchen().list_stopping_robots().map(ToString::to_string));
+    line.order("o1", &["plain"]);
+    line.until_state(PizzaState::Unloading);
+    line.pass(100);
+    assert!(list(&line).is_empty());
+    set_hold(&mut line, "ann", true);
+    assert_eq!(list(&line), ["a1"]);
+    line.until("the robot stands still", |line| list(line).is_empty());
+    assert!(is_held(&line));
+}
+
+#[test]
 fn resolving_emergency_stop_preserves_manual_hold() {
     let mut line = hold_and_press_emergency_stop();
     line.answer_all();

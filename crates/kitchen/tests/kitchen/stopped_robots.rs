@@ -138,6 +138,7 @@ fn other_slots_and_robots_keep_working() {
     let mut line = build_line(false);
     line.direct("oven1", Directive::Retire);
     line.install("oven2", DeviceKind::Oven, 2);
+    line.configure(|settings| settings.multi_door_ovens = ["oven2".parse().unwrap()].into());
     let robot = start_job(&mut line, Job::Unload);
     end_running_task(&mut line, &robot, TaskState::Failed);
     assert_eq!(line.kitchen().name_device_state(line.known(&robot)), "SUSPENDED");
@@ -319,7 +320,6 @@ fn robot_that_has_stopped_behind_only_door_takes_all_slots() {
     let mut line = build_line(false);
     line.direct("oven1", Directive::Retire);
     line.install("oven2", DeviceKind::Oven, 2);
-    line.configure(|settings| settings.one_door_ovens = ["oven2".parse().unwrap()].into());
     line.order("o1", &["plain"; 2]);
     line.until_state(PizzaState::Baking);
     line.pass(2_000);

@@ -68,8 +68,10 @@ impl Variant {
     /// Gives an added oven the door of the oven that it copies.
     pub fn adapt_settings(&self, settings: &Settings) -> Settings {
         let mut settings = settings.clone();
-        let copy = self.devices.last().filter(|_| self.change > 0 && settings.one_door_ovens.contains(&self.device));
-        settings.one_door_ovens.extend(copy.map(|oven| oven.id.clone()));
+        for ovens in [&mut settings.one_door_ovens, &mut settings.multi_door_ovens] {
+            let copy = self.devices.last().filter(|_| self.change > 0 && ovens.contains(&self.device));
+            ovens.extend(copy.map(|oven| oven.id.clone()));
+        }
         settings
     }
 }

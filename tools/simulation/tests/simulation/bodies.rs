@@ -36,11 +36,15 @@ impl Simulation {
         }
     }
 
-    /// Gives each deck oven with several slots one door, and returns these ovens.
-    pub fn install_doors(&mut self) -> BTreeSet<DeviceId> {
+    /// Gives each deck oven with several slots one door.
+    pub fn install_doors(&mut self) {
+        self.list_decks().into_iter().for_each(|oven| self.world.install_door(oven.into()));
+    }
+
+    pub fn list_decks(&self) -> BTreeSet<DeviceId> {
         let ovens = self.devices.iter().filter(|oven| oven.facts.action(Action::Bake).is_some());
         let decks = ovens.filter(|oven| oven.facts.conveyor.is_none() && oven.facts.lanes.len() > 1);
-        decks.map(|oven| oven.id.clone()).inspect(|oven| self.world.install_door(oven.clone().into())).collect()
+        decks.map(|oven| oven.id.clone()).collect()
     }
 
     /// A kitchen that began under older rules may have lost track of an arm before its upgrade.

@@ -269,8 +269,12 @@ impl Simulation {
             if is_scripted { (Settings::default().n_minus_one, None) } else { (n_minus_one, shelf) };
         let shelves =
             shelf.into_iter().chain(self.layout.iter().flat_map(|layout| layout.line.shelves.clone())).collect();
-        let one_door_ovens = if has_doors { self.install_doors() } else { Default::default() };
-        let settings = Settings { quarantine_ms: 20_000, n_minus_one, shelves, one_door_ovens, ..Settings::default() };
+        let mut settings = Settings { quarantine_ms: 20_000, n_minus_one, shelves, ..Settings::default() };
+        if has_doors {
+            self.install_doors();
+        } else if self.honesty.has_new_founders {
+            settings.multi_door_ovens = self.list_decks();
+        }
         self.propose(leader, Command::Configure { settings }, None, Purpose::Other);
         for recipe in self.list_menu() {
             self.recipes.push(recipe.id.clone());

@@ -149,9 +149,6 @@ async fn set_held(
     held: bool,
 ) -> Result<Answer<KitchenView>, Problem> {
     let ZoneBody { zone, actor, reason, overrides } = body;
-    if held && !overrides.is_empty() {
-        return Err(Problem::new(Kind::Invalid, "override is only for resuming: remove it to add your own hold"));
-    }
     let asked = OverrideBody { actor, reason, overrides }.into_context(api, requester)?;
     // Skip name validation when releasing an existing hold. An earlier version may have accepted a zone name that is now invalid.
     let ends_hold = !held && api.node().with_kitchen(|kitchen| kitchen.held_zones().contains(&zone));

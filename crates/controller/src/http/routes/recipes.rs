@@ -146,14 +146,19 @@ pub async fn configure(
 ) -> Result<Answer<AllSettings>, Problem> {
     let before = api.node().with_kitchen(|kitchen| kitchen.settings().clone());
     let settings = body.replace(&before);
-    // A misspelt name would leave the oven open to two arms.
+    // A misspelt name would have no effect.
     let is_oven = |id| {
         api.node()
             .with_kitchen(|kitchen| kitchen.device(id).is_some_and(|it| it.facts.can(brigade_kitchen::Action::Bake)))
     };
-    if let Some(id) = settings.one_door_ovens.difference(&before.one_door_ovens).find(|id| !is_oven(id)) {
-        let detail = format!("one_door_ovens lists {id}, but there is no such oven: see /v1/devices");
-        return Err(Problem::new(Kind::UnknownDevice, detail).with("device", id.as_str()));
+    for (name, ovens, known) in [
+        ("one_door_ovens", &settings.one_door_ovens, &before.one_door_ovens),
+        ("multi_door_ovens", &settings.multi_door_ovens, &before.multi_door_ovens),
+    ] {
+        if let Some(id) = ovens.difference(known).find(|id| !is_oven(id)) {
+            let detail = format!("{name} lists {id}, but there is no such oven: see /v1/devices");
+            return Err(Problem::new(Kind::UnknownDevice, detail).with("device", id.as_str()));
+        }
     }
     let change = changes(&AllSettings::from(&before), &AllSettings::from(&settings), &[]);
     let asked = AuditContext { change, ..requester.context_from_headers()? };

@@ -118,6 +118,7 @@ impl KitchenView {
             },
             draining: meta.draining,
             held_zones: meta.held_zones.iter().cloned().collect(),
+            stopping: kitchen.list_stopping_robots().map(ToString::to_string).collect(),
             holds: zones.flat_map(|zone| HoldView::list(kitchen, &zone)).collect(),
             in_charge: kitchen.in_charge().map(|c| InChargeView {
                 node: c.node,

@@ -241,7 +241,7 @@ fn hash_situation(kitchen: &Kitchen, ready: &[PizzaId]) -> u64 {
         .iter()
         .map(|(gripper, it)| mix(hash_id(it.pizza), work::is_leaving(kitchen, gripper, it).into()));
     let doors =
-        kitchen.settings().one_door_ovens.iter().map(|oven| access::measure_until_door_is_free(kitchen, oven).min(1));
+        access::list_one_door_ovens(kitchen).map(|oven| access::measure_until_door_is_free(kitchen, oven).min(1));
     active
         .chain(queued)
         .chain(devices)

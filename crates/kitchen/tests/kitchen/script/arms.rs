@@ -21,4 +21,7 @@ pub fn stop_inside_ovens(line: &mut Line) {
     report_clear(line, &unloader);
     line.finish_work();
     line.configure(|settings| settings.one_door_ovens.clear());
+    if line.supports(Rules::SHARED_DOORS) {
+        line.configure(|settings| settings.multi_door_ovens = ["oven2".parse().unwrap()].into());
+    }
 }

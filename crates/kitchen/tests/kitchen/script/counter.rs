@@ -47,7 +47,8 @@ pub fn remove_allergens(line: &mut Line) {
         return;
     }
     for (own, topping) in [(&["peanuts"][..], &["soy"][..]), (&[], &[]), (&["peanuts"], &["soy"])] {
-        line.request(brigade_kitchen::Command::PutRecipe { recipe: crate::allergens::declare("satay", own, topping) });
+        let recipe = crate::allergens::name_removals(line, crate::allergens::declare("satay", own, topping));
+        line.request(brigade_kitchen::Command::PutRecipe { recipe });
     }
 }
 

@@ -1,7 +1,7 @@
 //! Chapters of the script about tokens, webhooks, the audit log and holds.
 
 use brigade_kitchen::webhooks::{Headers, Retry, Secret, SendResult, Webhook, WebhookChange};
-use brigade_kitchen::{Command, Directive, PizzaState, Role, Rules};
+use brigade_kitchen::{Command, Directive, HoldTarget, PizzaState, Role, Rules};
 use serde_json::json;
 
 use crate::line::Line;
@@ -92,6 +92,20 @@ pub fn hold_and_stop(line: &mut Line) {
     for (name, held) in [("ann", true), ("bob", false), ("bob", true), ("ann", false), ("bob", false)] {
         line.call_as(name, Role::Operator);
         line.send(json!({ "hold_zone": { "zone": "", "held": held, "actor": name } }));
+    }
+    if line.supports(Rules::SIGNED_HOLDS) {
+        for (name, held) in [("ann", true), ("bob", true), ("bob", false)] {
+            line.call_as(name, Role::Operator);
+            let overrides = line
+                .kitchen()
+                .holds_on(&HoldTarget::Zone(String::new()))
+                .iter()
+                .map(|hold| hold.owner.clone())
+                .collect();
+            line.caller.as_mut().unwrap().overrides = overrides;
+            line.send(json!({ "hold_zone": { "zone": "", "held": held, "actor": name } }));
+        }
+        line.call_as("bob", Role::Operator);
     }
     for directive in [Directive::Hold, Directive::Maintain, Directive::Drain, Directive::Resume] {
         line.direct("b2", directive);
