@@ -2,7 +2,7 @@
 
 import { access } from "./access.js";
 import { decideConflict } from "./allergy-actions.js";
-import { confirm, describeFailure, illustrate } from "./dialog.js";
+import { confirm, describeFailure, illustrate, nameScreen } from "./dialog.js";
 import { listItems } from "./items.js";
 import { ask, askAny } from "./link.js";
 import { drawPizzaTicket, toReadingTicket, toTicket } from "./shift/ticket-data.js";
@@ -28,16 +28,15 @@ export function findHoldLimit(d) {
 
 /** Stops the kitchen, and only then asks who did it and why. A hold for urgent work asks nothing. */
 export async function holdAll(isUrgent = false) {
-  const wasRunning = !store.kitchen.held_zones.includes("");
   try {
-    await askAny("/v1/kitchen/hold", { body: {}, limitMs: 1_500 });
+    await askAny("/v1/kitchen/hold", { body: { actor: nameScreen() }, limitMs: 1_500 });
   } catch (error) {
     return confirm(t("hold.failed"), [], [t("hold.failed.note"), describeFailure(error)]);
   }
   if (isUrgent) return;
-  // The named hold replaces the anonymous one, unless that belongs to someone else. Without the count, a blank name would resume the kitchen.
-  const after = kitchen => wasRunning && kitchen.holds.filter(hold => hold.zone === "").length > 1 && post("/v1/kitchen/resume").catch(() => {});
-  confirm(t("hold.done", { time: formatTime(Date.now()) }), [choice("sign_hold", "/v1/kitchen/hold", { signed: true, after })], [], t("hold.later"));
+  const own = access.open ? nameScreen() : `${access.name}: ${nameScreen()}`;
+  const sign = choice("sign_hold", "/v1/kitchen/hold", { signed: true, body: { override: [own] } });
+  confirm(t("hold.done", { time: formatTime(Date.now()) }), [sign], [], t("hold.later"));
 }
 
 export function aboutKitchen(action) {
@@ -62,12 +61,17 @@ async function explainDevice(id) {
   return key && t(`why.${key}`);
 }
 
+export const hasWork = d => d.lanes.some(lane => lane.attempts.length > 0 || (d.kind === "oven" && lane.content));
+
 /** Offers the actions that are possible in the device's state. The kitchen checks this again. */
 export async function aboutDevice(d) {
   const stands = (...standings) => standings.includes(d.standing), limit = findHoldLimit(d), why = await explainDevice(d.id);
   const fits = { adopt: stands("PENDING", "RETIRED"), release: d.quarantine, resume: d.held || stands("DRAINING", "MAINTENANCE"), hold: !stands("RETIRED"),
     drain: stands("ADOPTED"), cleaning: d.cleaning_due_in_ms !== undefined, maintenance: stands("ADOPTED", "DRAINING", "MAINTENANCE"), retire: !stands("RETIRED") };
   const choices = Object.keys(fits).filter(action => fits[action]).map(action => choice(action, `/v1/devices/${d.id}/${action}`, { danger: action === "retire", signed: action === "cleaning", reason: action === "cleaning" && t("decision.cleaned") }));
+  // A device that is lost, or has a fault, would never finish its work.
+  if (fits.maintenance && ["BUSY", "DRAINING"].includes(d.state) && hasWork(d))
+    Object.assign(choices.find(({ path }) => path.endsWith("/maintenance")), { path: `/v1/devices/${d.id}/drain`, note: t("action.maintenance.drain") });
   const facts = [t("device.facts", { ...d, state: capital(translate("state", d.state)) }), why, d.temperature_c !== undefined && t("device.temperature", d), limit !== null && t("hold.limit", { time: clock(limit) }),
     d.cleaning_due_in_ms > 0 && t("device.cleaning_at", { time: formatTime(Date.now() + d.cleaning_due_in_ms) }), ...d.holds.map(describeHold), d.errors.length > 0 && t("device.errors", { errors: d.errors.join(", ") })];
   confirm(d.id, choices, facts.filter(Boolean));

@@ -74,6 +74,14 @@ const askForOverride = owners => h("fieldset", { key: "override" }, h("legend", 
 
 const lanes = () => (store.devices ?? []).flatMap(d => d.lanes.map(l => h("option", { value: `${d.id}/${l.lane}` }, d.lanes.length > 1 ? `${d.id}/${l.lane}` : d.id)));
 
+/** Returns the name under which this screen holds and resumes if nobody gives their own. Screens often share a token. */
+export function nameScreen() {
+  const code = crypto.getRandomValues(new Uint16Array(1))[0].toString(16).toUpperCase().padStart(4, "0");
+  const name = localStorage.getItem("screen") ?? t("hold.screen", { code });
+  localStorage.setItem("screen", name);
+  return name;
+}
+
 function readBody(form, chosen) {
   const body = chosen.unsigned ? chosen.body : { ...chosen.body, actor: form.get("actor").trim(), reason: form.get("reason").trim() };
   if (form.has("override")) body.override = form.getAll("override");
@@ -91,6 +99,7 @@ async function carryOut(event) {
   if (!chosen || asked.busy) return;
   const body = readBody(new FormData(event.target), chosen);
   if (body.actor) localStorage.setItem("actor", body.actor);
+  else if (/\/(hold|maintenance|resume)$/.test(chosen.path)) body.actor = nameScreen();
   Object.assign(asked, { busy: true, fault: "" });
   draw();
   try {

@@ -1,6 +1,6 @@
 // The devices, in the order in which a pizza passes them. Each card has a fixed height and one line for its most important problem.
 
-import { aboutDevice, describeHold, findHoldLimit } from "./actions.js";
+import { aboutDevice, describeHold, findHoldLimit, hasWork } from "./actions.js";
 import { belt, isRiding } from "./belt.js";
 import { h } from "./dom.js";
 import { isLost, isOld, needsHands } from "./headline.js";
@@ -38,7 +38,12 @@ function retired() {
 }
 
 /** Returns a device's state, taking holds on its zone into account. During an outage, every device is shown as uncontrolled. */
-export const findState = d => (isLost() ? "UNCONTROLLED" : d.held && ["IDLE", "BUSY"].includes(d.state) ? "HELD" : d.state);
+export function findState(d) {
+  if (isLost()) return "UNCONTROLLED";
+  if (d.stopping && tone(d.state) !== "bad") return "STOPPING";
+  if (d.state === "DRAINING" && !hasWork(d)) return "DRAINED";
+  return d.held && ["IDLE", "BUSY"].includes(d.state) ? "HELD" : d.state;
+}
 
 function device(d, pizzas) {
   const state = findState(d), [level, problem] = findProblem(d) ?? [];

@@ -10,7 +10,7 @@ import { findSoundState, mayBeMuted, play, toggleSound } from "./speaker.js";
 
 /** The person who stops the kitchen from this screen needs no alarm about it, also not when they add their name. */
 const OWN_HOLD_MS = 60_000;
-const HOLDS = ["headline.held", "headline.held_by", "headline.held_for"];
+const HOLDS = ["headline.held", "headline.held_by", "headline.held_for", "headline.stopping"];
 
 const annunciator = new Annunciator();
 let heldAt = -Infinity;

@@ -12,7 +12,7 @@ const OMITTED = {
   preheat_ms: 2_700_000,
   robot_cleaning_ms: 0,
   oven_cleaning_ms: 0,
-  one_door_ovens: [],
+  multi_door_ovens: [],
   guarded_cell: false,
   label_printer: "",
 };
@@ -96,11 +96,11 @@ export const drawSettings = () =>
           draw("devices"),
           field(t("setting.n_minus_one"), selectInput(values.n_minus_one, policies, setter("n_minus_one"))),
           field(
-            t("setting.one_door_ovens"),
+            t("setting.multi_door_ovens"),
             textInput(
-              values.one_door_ovens.join(", "),
-              text => setter("one_door_ovens")(text.split(/[\s,]+/).filter(Boolean)),
-              { name: "one_door_ovens", placeholder: "oven1, oven2" },
+              values.multi_door_ovens.join(", "),
+              text => setter("multi_door_ovens")(text.split(/[\s,]+/).filter(Boolean)),
+              { name: "multi_door_ovens", placeholder: "oven1, oven2" },
             ),
           ),
           field(t("setting.shelves"), amountsInput(values.shelves, setter("shelves"), { placeholder: "shelf1 4" })),

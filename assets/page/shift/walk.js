@@ -5,6 +5,7 @@
 import { access, may } from "../access.js";
 import { drawSubject, nameDecision, post, tapOnce } from "../actions.js";
 import { data } from "../data.js";
+import { nameScreen } from "../dialog.js";
 import { h } from "../dom.js";
 import { findPrecaution, isLost, isOld, needsHands } from "../headline.js";
 import { sayMessage, t } from "../text.js";
@@ -79,10 +80,8 @@ function drawPrecaution(tasks) {
 
 function drawResume() {
   const label = t("action.kitchen_resume");
-  return drawStep(
-    "resume",
-    h("button.main", { "data-tap": "resume", onclick: () => tapOnce(label, () => post("/v1/kitchen/resume")) }, label),
-  );
+  const resume = () => tapOnce(label, () => post("/v1/kitchen/resume", { actor: nameScreen() }));
+  return drawStep("resume", h("button.main", { "data-tap": "resume", onclick: resume }, label));
 }
 
 /**

@@ -129,6 +129,10 @@ fn describe_removal(RemovedView { id, retired }: &RemovedView) -> String {
     format!("Device {id} has no access any more.{rest}\n")
 }
 
+fn name_state(device: &DeviceView) -> String {
+    if device.stopping { format!("STOPPING ({})", text(&device.state)) } else { text(&device.state) }
+}
+
 fn list(devices: &Items<DeviceView>) -> String {
     let row = |d: &DeviceView| {
         let holds: Vec<String> = d.lanes.iter().map(|l| text(&l.content)).collect();
@@ -136,7 +140,7 @@ fn list(devices: &Items<DeviceView>) -> String {
         [
             text(&d.id),
             text(&d.kind),
-            text(&d.state),
+            name_state(d),
             text(&d.zone),
             holds.join(" "),
             done,
@@ -154,7 +158,7 @@ fn describe(d: &DeviceView) -> String {
     let head = pairs(&[
         ("device", text(&d.id)),
         ("kind", format!("{} ({}, firmware {})", text(&d.kind), text(&d.model), text(&d.firmware))),
-        ("state", text(&d.state)),
+        ("state", name_state(d)),
         ("standing", text(&d.standing)),
         ("life", text(&d.life)),
         ("mode", format!("{}, {}", text(&d.mode), text(&d.condition))),

@@ -83,7 +83,11 @@ def test_question_is_decided(kitchen, visit):
     assert read_status(kitchen, "brief") == "COLLECTED"
 
 
-@pytest.mark.parametrize(("name", "owner"), [(" ", "admin"), ("Maria", "admin: Maria")])
+def list_holds(kitchen):
+    return [(re.sub("[0-9A-F]{4}", "X", hold["owner"]), hold["reason"]) for hold in kitchen.get("/v1/kitchen")["holds"]]
+
+
+@pytest.mark.parametrize(("name", "owner"), [(" ", "admin: screen X"), ("Maria", "admin: Maria"), ("admin", "admin")])
 def test_one_press_stops_kitchen_and_name_follows(kitchen, visit, name, owner):
     page = visit(kitchen, "tablet")
     page.locator("#controls .danger").click()
@@ -91,9 +95,44 @@ def test_one_press_stops_kitchen_and_name_follows(kitchen, visit, name, owner):
     assert kitchen.get("/v1/kitchen")["held_zones"] == [""]
     expect(page.locator("#headline")).to_contain_text("Stopped by")
     confirm_dialog(page, reason="strange noise", actor=name)
-    assert [hold["owner"] for hold in kitchen.get("/v1/kitchen")["holds"]] == [owner]
-    kitchen.ask("/v1/kitchen/resume", {"actor": name.strip()})
+    assert list_holds(kitchen) == [(owner, "strange noise")]
+    page.get_by_role("button", name="Resume all").click()
+    confirm_dialog(page, actor=name)
     expect(page.locator("#headline")).not_to_contain_text("Stopped by")
+
+
+def test_name_and_resume_on_one_screen_leave_hold_of_another(kitchen, visit):
+    first, second = visit(kitchen, "tablet"), visit(kitchen, "tablet")
+    for page in first, second:
+        page.locator("#controls .danger").click()
+        expect(page.locator("#dialog")).to_be_visible()
+    confirm_dialog(first, reason="strange noise", actor="Maria")
+    assert list_holds(kitchen) == [("admin: screen X", ""), ("admin: Maria", "strange noise")]
+    second.get_by_role("button", name="Later").click()
+    second.get_by_role("button", name="Resume all").click()
+    confirm_dialog(second, actor="")
+    assert list_holds(kitchen) == [("admin: Maria", "strange noise")]
+
+
+def test_maintenance_of_baking_oven_leads_through_drain(kitchen, visit):
+    page = visit(kitchen)
+    copy_recipe(kitchen, "slow", bake_ms=15_000)
+    kitchen.put("/v1/orders/slow", {"items": ["slow"]})
+    pizza = kitchen.get("/v1/orders/slow")["pizzas"][0]["id"]
+
+    def find_oven():
+        ovens = (it for it in kitchen.get("/v1/devices")["items"] if it["kind"] == "oven")
+        return next((it["id"] for it in ovens if any(lane["content"] == pizza for lane in it["lanes"])), None)
+
+    wait_until("the bake", find_oven)
+    oven = find_oven()
+    card = page.locator(f".device[data-id={oven}]")
+    expect(card.locator(f"[title='{pizza}']")).to_be_visible()
+    for choice, state in ("finish its work first", "drained"), ("Take it out", "service"):
+        card.locator(".device-name").click()
+        confirm_dialog(page, choice)
+        expect(card.locator(".state")).to_have_text(state, timeout=60_000)
+    assert kitchen.get(f"/v1/pizzas/{pizza}")["state"] != "DISCARDED"
 
 
 def test_fault_of_page_is_not_shown_as_missing_response(kitchen, browser):

@@ -26,7 +26,9 @@ use utoipa::ToSchema;
 
 use brigade_api::kitchen::status::BackendProblem;
 use brigade_kitchen::status::KitchenState;
-use brigade_kitchen::{Action, Device, Hold, HoldTarget, Kitchen, Millis, Order, OrderStatus, Standing, Urgency};
+use brigade_kitchen::{
+    Action, Device, Hold, HoldTarget, Kitchen, Millis, Order, OrderStatus, Question, Standing, Urgency,
+};
 use brigade_protocol::health::KitchenProblem;
 use brigade_web::Message;
 use brigade_web::webhook::Severity;
@@ -80,6 +82,10 @@ struct Facts {
     is_menu_unbakeable: bool,
     /// Kitchen-wide holds, or None if the kitchen is not on hold. An empty list means that an emergency stop has put the kitchen on hold.
     holds: Option<Vec<Hold>>,
+    /// The robots on hold that have not confirmed that they stand still.
+    stopping: Vec<String>,
+    /// The questions that no other sentence may hide.
+    vital_questions: Vec<Message>,
     /// The most urgent open incident.
     question: Option<Message>,
     /// All open incidents. Only the list of problems needs them.
@@ -215,6 +221,10 @@ fn describe_closure(kitchen: &Kitchen, wall: u64, site: &SiteConfig) -> Message 
     message.with("opens", site.format_time(opening.opens_wall))
 }
 
+fn endangers_guest(question: &Question) -> bool {
+    matches!(question, Question::AllergyConflict { .. } | Question::AllergenServed { .. })
+}
+
 fn is_working(device: &Device, kitchen: &Kitchen) -> bool {
     // Before rules version 9, a device in a held zone counted as available.
     kitchen.is_available(device) && !kitchen.is_held(&device.id)
@@ -255,7 +265,15 @@ impl Facts {
         let belongs = |device: &Device| !matches!(device.standing, Standing::Pending | Standing::Retired);
         let open = kitchen.incidents().filter(|incident| incident.answer.is_none());
         let is_overdue = |incident| kitchen.measure_urgency(incident, now) == Urgency::Overdue;
-        let incident = open.min_by_key(|incident| (!is_overdue(*incident), !incident.question.blocks_device()));
+        let incident =
+            open.min_by_key(|it| (!is_overdue(*it), !it.question.blocks_device(), !endangers_guest(&it.question)));
+        let unattended = Unattended::find(kitchen, now);
+        let describe_first = |is_wanted: fn(&Question) -> bool| {
+            let first = kitchen.incidents().find(|it| it.answer.is_none() && is_wanted(&it.question))?;
+            Some(describe_question_at(&first.question, kitchen, now))
+        };
+        // A stopped arm may be the reason why no robot unloads the ovens.
+        let arm = unattended.as_ref().and_then(|_| describe_first(|it| matches!(it, Question::RobotInTheWay { .. })));
         let waiting = incident.filter(|incident| kitchen.measure_urgency(incident, now) > Urgency::New);
         // An alarm about a guest is urgent from its start, and has not waited yet.
         let waiting = waiting.filter(|incident| now.saturating_sub(incident.raised_at) >= 60_000);
@@ -270,7 +288,9 @@ impl Facts {
             has_controller: replica.has_controller(kitchen),
             has_yielded: meta.cluster.has_yielded,
             are_devices_silent: kitchen.are_devices_silent() || replica.control.is_standstill(),
-            unattended: Unattended::find(kitchen, now),
+            unattended,
+            stopping: kitchen.list_stopping_robots().map(ToString::to_string).collect(),
+            vital_questions: arm.into_iter().chain(describe_first(endangers_guest)).collect(),
             is_out_of_order: kitchen.status().state == KitchenState::OutOfOrder,
             ovens_in_use: name(&|d| d.facts.can(Action::Bake) && d.lanes.values().any(|lane| !lane.is_free())),
             stalled: STAGES.into_iter().filter(|action| is_stalled(kitchen, *action)).collect(),
@@ -309,9 +329,19 @@ impl Facts {
         let alarm = || is_alarm.then(|| (Level::Alarm, self.describe_alarm()));
         let warning = || self.describe_warnings(findings).map(|messages| (Level::Warning, messages));
         let found = interruption.or_else(alarm).or_else(warning);
-        let (level, messages) = found.unwrap_or_else(|| (Level::Ok, vec![self.describe_ok()]));
+        let (level, mut messages) = found.unwrap_or_else(|| (Level::Ok, vec![self.describe_ok()]));
+        if !self.is_uncontrolled() {
+            // The sentence about a hold of the whole kitchen names these robots itself.
+            messages.splice(..0, self.describe_stopping().filter(|_| self.holds.is_none()));
+            let hidden = Vec::from_iter(self.vital_questions.iter().filter(|it| !messages.contains(it)).cloned());
+            messages.extend(hidden);
+        }
         let text = messages.iter().map(Message::to_english).collect::<Vec<_>>().join(" ");
         Headline { level, text, messages, next_order_at: None, ovens_in_use: self.ovens_in_use }
+    }
+
+    fn describe_stopping(&self) -> Option<Message> {
+        (!self.stopping.is_empty()).then(|| Message::new("headline.stopping").with("robots", join(&self.stopping)))
     }
 
     /// Reports a loss of control that may still end by itself, such as an election. Robots finish their tasks in the meantime.
@@ -356,13 +386,14 @@ impl Facts {
         // The action that saves food comes first. Other questions can wait until it is done, and have their own cards.
         let danger = rescue.into_iter().chain(time_left);
         if let Some(holds) = &self.holds {
+            let hold = self.describe_stopping().unwrap_or_else(|| describe_holds(holds));
             if needs_rescue {
-                return danger.chain([describe_holds(holds)]).collect();
+                return danger.chain([hold]).collect();
             }
             let ovens = Some(&self.ovens_in_use).filter(|ovens| !ovens.is_empty());
             let risk = ovens.map(|ovens| Message::new("headline.ovens_bake").with("ovens", join(ovens)));
             let question = question().filter(|_| holds.is_empty() || self.is_question_manual);
-            return [describe_holds(holds)].into_iter().chain(question).chain(risk).chain(danger).collect();
+            return [hold].into_iter().chain(question).chain(risk).chain(danger).collect();
         }
         let food = self.unattended.iter().flat_map(Unattended::describe);
         if needs_rescue {

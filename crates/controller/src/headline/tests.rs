@@ -60,6 +60,32 @@ fn more_severe_condition_takes_precedence_in_headline() {
 }
 
 #[test]
+fn hold_is_no_stop_until_each_robot_has_confirmed() {
+    let mut facts = Facts { stopping: vec!["arm1".to_owned()], devices_out: vec!["arm1".to_owned()], ..dinner() };
+    assert_headline(&facts, Level::Warning, "Stopping: arm1 may still be moving. Slower: cooking without arm1.");
+    facts.holds = Some(Vec::new());
+    assert_headline(&facts, Level::Alarm, "Stopping: arm1 may still be moving. Pizzas keep baking in oven1, oven3.");
+    facts.stopping.clear();
+    assert_headline(&facts, Level::Alarm, "The kitchen is stopped. Pizzas keep baking in oven1, oven3.");
+}
+
+#[test]
+fn vital_question_is_shown_once_beside_any_other_problem() {
+    let vital = Message::new("question.allergy_conflict");
+    let problems: [fn(&mut Facts); 4] = [
+        |facts| facts.question = facts.vital_questions.first().cloned(),
+        |facts| facts.question = Some(Message::new("question.clear_lane")),
+        |facts| facts.holds = Some(vec![Hold { owner: "Maria".to_owned(), reason: String::new(), since_wall: 0 }]),
+        |facts| (facts.unattended, facts.replica.are_ovens_unattended) = (leave_unattended(Clearance::Given), true),
+    ];
+    for add_problem in problems {
+        let mut facts = Facts { vital_questions: vec![vital.clone()], ..dinner() };
+        add_problem(&mut facts);
+        assert_eq!(facts.into_headline().messages.iter().filter(|message| **message == vital).count(), 1);
+    }
+}
+
+#[test]
 fn headline_level_is_not_ok_if_there_is_any_problem() {
     let problems: [fn(&mut Facts); 12] = [
         |facts| facts.are_devices_silent = true,
