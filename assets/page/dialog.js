@@ -74,7 +74,7 @@ const askForOverride = owners => h("fieldset", { key: "override" }, h("legend", 
 
 const lanes = () => (store.devices ?? []).flatMap(d => d.lanes.map(l => h("option", { value: `${d.id}/${l.lane}` }, d.lanes.length > 1 ? `${d.id}/${l.lane}` : d.id)));
 
-/** Returns the name under which this screen holds and resumes if nobody gives their own. Screens often share a token. */
+/** Returns the name under which this screen holds and resumes if its user gives none. Screens often share a token. */
 export function nameScreen() {
   const code = crypto.getRandomValues(new Uint16Array(1))[0].toString(16).toUpperCase().padStart(4, "0");
   const name = localStorage.getItem("screen") ?? t("hold.screen", { code });

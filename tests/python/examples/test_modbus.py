@@ -32,8 +32,8 @@ class Modbus(ArmTests, LimitTests, Case):
         elif written and address == STOP:
             self.motor.brake()
         elif address in (ACTION, STOP) and not self.motor.step():
-            registers[ARRIVALS] = self.motor.arrivals % 0x10000
             registers[ACTION] = registers[STOP] = 0
+        registers[ARRIVALS] = self.motor.arrivals % 0x10000
 
     def test_plc_knows_limit_before_motion(self):
         self.assertTrue(self.request_action("discard", str(LIMIT), max_ms=60_000)["done"])

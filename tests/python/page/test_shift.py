@@ -118,8 +118,12 @@ def test_maintenance_of_baking_oven_leads_through_drain(kitchen, visit):
     page = visit(kitchen, "setup/devices")
     copy_recipe(kitchen, "slow", bake_ms=20_000)
     kitchen.put("/v1/orders/slow", {"items": ["slow"]})
-    # A simulated camera may reject the first pizza before its bake.
-    pizza = wait_until("the bake", lambda: next((it for it in kitchen.get("/v1/orders/slow")["pizzas"] if it["state"] == "BAKING"), None))
+
+    def find_baking_pizza():
+        """A simulated camera may reject the first pizza before its bake."""
+        return next((it for it in kitchen.get("/v1/orders/slow")["pizzas"] if it["state"] == "BAKING"), None)
+
+    pizza = wait_until("the bake", find_baking_pizza)
     oven = page.locator(".device[data-id^=oven]", has=page.locator(f"[title='{pizza['id']}']")).get_attribute("data-id")
     card = page.locator(f".device[data-id={oven}]")
     for choice, state in ("finish its work first", "drained"), ("Take it out", "service"):
