@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use brigade::protocol::{Action, After, TaskStart, TaskState};
 
+use crate::robot::process::wait_for;
 use crate::robot::rig::Rig;
 use crate::robot::session_controller::task;
 
@@ -32,7 +33,7 @@ async fn killed_adapter_leaves_heat_on_until_window_has_passed() {
     controller.start("arm", task("load", Action::Load, 1));
     controller.until("the bake", |_| rig.read_file("calls").contains("bake").then_some(())).await;
     rig.process = None;
-    controller.until("heat_off", |_| (rig.read_file("calls") == "bake\nheat_off\n").then_some(())).await;
+    wait_for("heat_off", || (rig.read_file("calls") == "bake\nheat_off\n").then_some(()));
     assert!(before_bake.elapsed() >= Duration::from_millis(bake_ms + window_ms));
 }
 
