@@ -112,6 +112,7 @@ def test_name_and_resume_on_one_screen_leave_hold_of_another(kitchen, visit):
     second.get_by_role("button", name="Resume all").click()
     confirm_dialog(second, actor="")
     assert list_holds(kitchen) == [("admin: Maria", "strange noise")]
+    assert kitchen.ask("/v1/kitchen/resume", {"actor": "Maria"})["held_zones"] == []
 
 
 def test_maintenance_of_baking_oven_leads_through_drain(kitchen, visit):
@@ -120,7 +121,6 @@ def test_maintenance_of_baking_oven_leads_through_drain(kitchen, visit):
     kitchen.put("/v1/orders/slow", {"items": ["slow"]})
 
     def find_baking_pizza():
-        """A simulated camera may reject the first pizza before its bake."""
         return next((it for it in kitchen.get("/v1/orders/slow")["pizzas"] if it["state"] == "BAKING"), None)
 
     pizza = wait_until("the bake", find_baking_pizza)
@@ -130,6 +130,7 @@ def test_maintenance_of_baking_oven_leads_through_drain(kitchen, visit):
         card.locator(".device-name").click()
         confirm_dialog(page, choice)
         expect(card.locator(".state")).to_have_text(state)
+    kitchen.ask(f"/v1/devices/{oven}/resume", {"actor": "ann"})
 
 
 def test_fault_of_page_is_not_shown_as_missing_response(kitchen, browser):
