@@ -12,7 +12,7 @@ SCALES = {b"CEL": (0.0, 1.0), b"FAH": (32.0, 5 / 9), b"KEL": (273.15, 1.0)}
 
 
 def read_celsius() -> float:
-    unit = temperature.get_child("0:EngineeringUnits").read_value()  # Staff can change it at the oven's panel.
+    unit = temperature.get_child_from_string("0:EngineeringUnits").read_value()  # Staff can change it at the oven's panel.
     if not (scale := SCALES.get(unit.UnitId.to_bytes(4, "big", signed=True)[1:])):
         raise Failed("UNKNOWN_UNIT", f"the oven measures in {unit.DisplayName.Text}")
     return (float(temperature.read_value()) - scale[0]) * scale[1]
@@ -39,5 +39,6 @@ class Chamber(Oven):
 
 with Client(sys.argv[1]) as client:
     namespace = client.get_namespace_index("http://opcfoundation.org/UA/CommercialKitchenEquipment/")
-    temperature = client.get_node(sys.argv[2]).get_child(f"{namespace}:ActualChamberTemperature_1")
+    chamber = client.get_node_from_string(sys.argv[2])
+    temperature = chamber.get_child_from_string(f"{namespace}:ActualChamberTemperature_1")
     run(Chamber())

@@ -21,12 +21,16 @@ class OpcUa(Case):
             server.import_xml(f"{sys.prefix}/node_modules/node-opcua-nodesets/nodesets/{model}.NodeSet2.xml", strict_mode=False)
         namespace = server.get_namespace_index("http://opcfoundation.org/UA/CommercialKitchenEquipment/")
         chamber_type = server.get_node(ua.NodeId(1012, namespace))
-        chamber = server.nodes.objects.add_object("ns=1;s=Chamber_1", f"{namespace}:Chamber_1", chamber_type.nodeid)
+        chamber = server.nodes.objects.add_object_with_id(
+            ua.NodeId.from_string("ns=1;s=Chamber_1"), ua.QualifiedName("Chamber_1", namespace), chamber_type.nodeid
+        )
         # The model has a placeholder, which each oven replaces with its numbered sensors.
-        placeholder = chamber_type.get_child(ua.QualifiedName("ActualChamberTemperature_<No.>", namespace))
+        placeholder = next(it for it in chamber_type.get_children() if it.read_browse_name().Name == "ActualChamberTemperature_<No.>")
         name = placeholder.read_browse_name().Name.replace("<No.>", "1")
         cls.temperature = chamber.add_variable(namespace, name, 20.0, placeholder.read_data_type_as_variant_type())
-        cls.unit = cls.temperature.add_property("ns=1;s=Unit", "0:EngineeringUnits", ua.EUInformation())
+        cls.unit = cls.temperature.add_property_with_id(
+            ua.NodeId.from_string("ns=1;s=Unit"), ua.QualifiedName("EngineeringUnits", 0), ua.Variant.from_python(ua.EUInformation())
+        )
         server.start()
 
     def setUp(self):
