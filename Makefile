@@ -28,7 +28,7 @@ INSTALL_TEST := $(ISOLATED) python3 -B tests/python/install/run.py $(TARGET)/deb
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test test-all test-heavy verify fix build docs release deps \
-	release-check test-views long-compatibility long-ci long-simulate long-layouts long-logs long-recovery long-failures long-failovers long-cuts long-breakage long-slowness long-busy long-week long-restores long-chaos long-fleet long-replica long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-rollout long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
+	release-check test-views long-compatibility long-ci long-simulate long-layouts long-logs long-recovery long-failures long-failovers long-cuts long-breakage long-slowness long-busy long-week long-restores long-chaos long-fleet long-replica long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-rollout long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-stops long-mutants long-api long-page long-camera long-monitoring \
 	bench bench-instructions bench-schedule bench-system bench-faults bench-witness bench-archive bench-outages bench-report bench-page \
 	release-build image deb deb-arm64 compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros example-micropython example-mujoco demo-mujoco film-mujoco mujoco-deps film
@@ -208,6 +208,10 @@ long-conform: deps ## Test the conformance kit with 87 devices that each break o
 
 long-adapter: deps ## Check all three forms of `brigade robot` against every rule, and kill each 200 times: SEED=7
 	ADAPTER_SEED=$(SEED) $(TEST) --test system robot:: -- --ignored --nocapture --test-threads 1
+
+long-stops: deps ## Stop arms and ovens in every way, through each interface, and time their halt: ONLY="arm lock"
+	$(BUILD_TESTED)
+	PYTHONPATH=$(CURDIR)/clients/python/src python3 -B tests/python/stops/table.py $(TARGET)/debug/brigade $(ONLY)
 
 long-api: deps ## Send generated requests to the kitchen and backend APIs: SECONDS=120 SEED=7 PHASES=fuzzing
 	$(BUILD_TESTED)

@@ -145,7 +145,7 @@ export function decide(incident, decision) {
   if (incident.kind === "allergy_conflict") return decideConflict(incident, decision);
   const label = nameDecision(incident, decision), danger = decision === "take_over";
   // Nobody sees a remembered name without a dialog, so it could be another person's.
-  if (["allergy_unread", "pizza_taken_out", "remove_from_counter"].includes(incident.kind)) return tap(label, `/v1/incidents/${incident.id}/decision`, { decision, actor: access.name || t("allergy.staff"), reason: label });
+  if (["all_clear", "allergy_unread", "pizza_taken_out", "remove_from_counter"].includes(incident.kind)) return tap(label, `/v1/incidents/${incident.id}/decision`, { decision, actor: access.name || t("allergy.staff"), reason: label });
   const only = { label, note: danger && t("decision.take_over.note"), danger, signed: true, reason: label, path: `/v1/incidents/${incident.id}/decision`, body: { decision }, place: decision === "on_device" };
   // These incidents need an engineer, who needs the kitchen's full text.
   const isTechnical = ["another_cluster", "obeys_another_controller", "ignores_instructions", "twin_devices"].includes(incident.kind);

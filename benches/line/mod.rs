@@ -58,7 +58,8 @@ impl Bench {
         bench.apply(Command::TakeCharge { node: 1, incarnation: 1, gap_measured: true, kitchen: String::new() });
         bench.apply(Command::RaiseRules { to: Rules::NEWEST });
         // Accept and make orders even with a long backlog.
-        let settings = Settings { admit_late_ms: 30 * 24 * 3_600_000, overdue_ms: 0, ..Settings::default() };
+        let settings =
+            Settings { admit_late_ms: 30 * 24 * 3_600_000, overdue_ms: 0, guarded_cell: true, ..Settings::default() };
         bench.apply(Command::Configure { settings });
         for recipe in built_in_menu() {
             bench.apply(Command::PutRecipe { recipe: Recipe { gates: Gates::default(), ..recipe.clone() } });

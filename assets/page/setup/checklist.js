@@ -3,9 +3,12 @@
 /** @import { Checklist } from "kitchen-api" */
 
 import { may } from "../access.js";
+import { tapOnce } from "../actions.js";
 import { h } from "../dom.js";
 import { store } from "../store.js";
 import { t } from "../text.js";
+import { send } from "./form.js";
+import { changeSettings } from "./settings.js";
 
 /** @type {Record<string, string>} */
 const PLACES = {
@@ -23,6 +26,16 @@ const HIDDEN = "checklist-hidden";
 
 /** @type {{ checklist?: Checklist, kitchen?: { demo_url?: string } }} */
 const data = /** @type {any} */ (store);
+
+/** @param {boolean} isGuarded */
+function drawGuardAnswer(isGuarded) {
+  const label = t(isGuarded ? "checklist.guard.yes" : "checklist.guard.no");
+  const save = async () => {
+    await changeSettings({ guarded_cell: isGuarded, guard_declared: true });
+    data.checklist = await send("/v1/checklist");
+  };
+  return h("button", { key: label, onclick: () => tapOnce(label, save) }, label);
+}
 
 /**
  * The first screen shows the list while the kitchen is new. The view with the settings shows it until every item is done.
@@ -62,6 +75,7 @@ export function drawChecklist(isFirstScreen) {
               {},
               h("a", { href: `#${PLACES[id] ?? "setup"}` }, t(`checklist.${id}`)),
               h("small.soft", {}, t(`checklist.${id}.note`)),
+              id === "guard" && !is_done && h("span.row", {}, [true, false].map(drawGuardAnswer)),
             ),
           ),
         ),

@@ -55,9 +55,10 @@ const readSettings = async () => ({
   changes: /** @type {Record<string, unknown>} */ ({}),
 });
 
-const form = new Form("settings.title", readSettings, async ({ changes }) =>
-  send(PATH, "PUT", { ...(await send(PATH)), ...changes }),
-);
+/** @param {Record<string, unknown>} changes */
+export const changeSettings = async changes => send(PATH, "PUT", { ...(await send(PATH)), ...changes });
+
+const form = new Form("settings.title", readSettings, ({ changes }) => changeSettings(changes));
 
 export const drawSettings = () =>
   form.draw(({ values, changes }) => {
@@ -95,12 +96,13 @@ export const drawSettings = () =>
           {},
           draw("devices"),
           field(t("setting.n_minus_one"), selectInput(values.n_minus_one, policies, setter("n_minus_one"))),
-          field(
-            t("setting.multi_door_ovens"),
-            textInput(
-              values.multi_door_ovens.join(", "),
-              text => setter("multi_door_ovens")(text.split(/[\s,]+/).filter(Boolean)),
-              { name: "multi_door_ovens", placeholder: "oven1, oven2" },
+          ["multi_door_ovens", ...(values.one_door_ovens ? ["one_door_ovens"] : [])].map(name =>
+            field(
+              t(`setting.${name}`),
+              textInput(values[name].join(", "), text => setter(name)(text.split(/[\s,]+/).filter(Boolean)), {
+                name,
+                placeholder: "oven1, oven2",
+              }),
             ),
           ),
           field(t("setting.shelves"), amountsInput(values.shelves, setter("shelves"), { placeholder: "shelf1 4" })),

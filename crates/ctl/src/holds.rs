@@ -71,11 +71,9 @@ pub(crate) fn describe_zones(kitchen: &KitchenView) -> String {
             kitchen.holds.iter().filter(|hold| hold.zone.as_ref() == Some(zone)).map(describe).collect();
         if owners.is_empty() { name } else { format!("{name} by {}", owners.join(" and ")) }
     };
-    let zones = join(kitchen.held_zones.iter().map(describe_zone));
-    if kitchen.stopping.is_empty() {
-        return zones;
-    }
-    format!("{zones}. Stopping: {} may still be moving", text(&kitchen.stopping))
+    let stopping =
+        (!kitchen.stopping.is_empty()).then(|| format!("Stopping: {} may still be moving", text(&kitchen.stopping)));
+    join(kitchen.held_zones.iter().map(describe_zone).chain(stopping))
 }
 
 /// Joins strings with commas, or returns `-` if there are none.

@@ -70,6 +70,7 @@ fn tidy_archive(kitchen: &mut Kitchen, archive: &dyn Archive) {
 
 /// Draws the conclusions from the time that has passed, and from the devices' latest reports.
 fn review_conditions(kitchen: &mut Kitchen) {
+    people::review_all_clear(kitchen);
     devices::review_temperatures(kitchen);
     devices::review_thermometers(kitchen);
     orders::ask_if_overdue_is_due(kitchen);

@@ -174,6 +174,10 @@ impl Rules {
     pub const SIGNED_HOLDS: Self = Self(12);
     /// The slots of an oven share one door, unless the settings say otherwise (`schedule::access`).
     pub const SHARED_DOORS: Self = Self(12);
+    /// Outside a guarded cell, an arm waits for a person after its pairing and after each restart (`people::all_clear`).
+    pub const ALL_CLEAR: Self = Self(12);
+    /// A lock puts the robots on hold that are still moving in its station (`people::locks`).
+    pub const STOPPING_LOCKS: Self = Self(12);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(12);
 }
@@ -453,6 +457,10 @@ predicates! {
     signs_holds: Self::SIGNED_HOLDS,
     /// An oven has one door by default.
     assumes_one_door: Self::SHARED_DOORS,
+    /// An arm with a new boot ID does not move until a person allows it.
+    awaits_all_clear: Self::ALL_CLEAR,
+    /// A lock also ends the motions that have begun.
+    holds_robots_for_locks: Self::STOPPING_LOCKS,
     /// The retention spares an order that has been assigned again, or opened again.
     spares_repeated_orders: Self(12),
     /// A printer's fault can be a label that waits to be taken, or one that is too short.

@@ -118,10 +118,13 @@ pub struct Settings {
     /// Ovens in which each slot has its own door, so that several arms may work there at once. Since rules version 12.
     #[serde(skip_serializing_if = "is_zero")]
     pub multi_door_ovens: BTreeSet<DeviceId>,
-    /// If true, a person must claim an incident before they are told to reach in, and robots may settle it until then. Since rules version
-    /// 11.
+    /// True if a fence keeps people out. Arms then need no all-clear, a person must claim an incident before they are told to reach in,
+    /// and robots may settle it until then. Since rules version 11.
     #[serde(skip_serializing_if = "is_zero")]
     pub guarded_cell: bool,
+    /// True once the owner has said whether the cell is guarded. It only ends the page's question. Since rules version 12.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub guard_declared: bool,
     /// Host of the printer for labels, with an optional port. Empty for none. Since rules version 11.
     #[serde(skip_serializing_if = "is_zero")]
     pub label_printer: String,
@@ -160,6 +163,7 @@ impl Default for Settings {
             one_door_ovens: BTreeSet::new(),
             multi_door_ovens: BTreeSet::new(),
             guarded_cell: false,
+            guard_declared: false,
             label_printer: String::new(),
         }
     }
@@ -183,6 +187,9 @@ pub const KEPT_MIN: u32 = 100;
 impl Settings {
     /// Returns the oldest rules version that supports these settings.
     pub fn since(&self) -> Rules {
+        if self.guard_declared {
+            return Rules::ALL_CLEAR;
+        }
         if !self.multi_door_ovens.is_empty() {
             return Rules::SHARED_DOORS;
         }
@@ -213,6 +220,7 @@ impl Settings {
     pub fn under(&self, rules: Rules) -> Self {
         let mut settings = self.clone();
         settings.guarded_cell &= rules.has_guarded_cells();
+        settings.guard_declared &= rules.awaits_all_clear();
         if !rules.assumes_one_door() {
             settings.multi_door_ovens.clear();
         }

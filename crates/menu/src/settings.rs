@@ -47,7 +47,7 @@ fn is_zero(ms: &Millis) -> bool {
 macro_rules! settings {
     ($($(#[$about:meta])* $name:ident: $type:ty,)*) => {
         /// The kitchen's settings. An update must include every setting except `burn_price`, `overdue_ms`, `preheat_ms`,
-        /// the two lists of ovens, `guarded_cell`, `label_printer` and the cleaning times, which are optional.
+        /// the two lists of ovens, the two about the guard, `label_printer` and the cleaning times, which are optional.
         #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
         #[serde(deny_unknown_fields)]
         #[schema(as = SettingsBody)]
@@ -64,11 +64,16 @@ macro_rules! settings {
             #[serde(default, skip_serializing_if = "Option::is_none")]
             #[schema(value_type = Vec<Id>, max_items = 1_000, required = false)]
             pub multi_door_ovens: Option<BTreeSet<DeviceId>>,
-            /// If true, staff must claim an incident before they reach in, and robots may settle it until then. Omitted while false. An
-            /// update without this setting keeps it. Requires rules version 11.
+            /// True if a fence keeps people out. Arms then need no all-clear, and staff must claim an incident before they reach in. Omitted
+            /// while false. An update without this setting keeps it. Requires rules version 11.
             #[serde(default, skip_serializing_if = "Option::is_none")]
             #[schema(value_type = bool, required = false)]
             pub guarded_cell: Option<bool>,
+            /// True once the owner has said whether the cell is guarded, which ends that step of the checklist. It is omitted and kept like
+            /// `guarded_cell`. Requires rules version 12.
+            #[serde(default, skip_serializing_if = "Option::is_none")]
+            #[schema(value_type = bool, required = false)]
+            pub guard_declared: Option<bool>,
             /// Host of a ZPL printer that prints each packed pizza's label, with an optional port. Omitted while there is none. An update
             /// without this setting keeps it, so send an empty text to remove it. Requires rules version 11.
             #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -81,8 +86,9 @@ macro_rules! settings {
                 let one_door_ovens = Some(settings.one_door_ovens.clone()).filter(|ovens| !ovens.is_empty());
                 let multi_door_ovens = Some(settings.multi_door_ovens.clone()).filter(|ovens| !ovens.is_empty());
                 let guarded_cell = settings.guarded_cell.then_some(true);
+                let guard_declared = settings.guard_declared.then_some(true);
                 let label_printer = Some(settings.label_printer.clone()).filter(|host| !host.is_empty());
-                Self { $($name: settings.$name.clone(),)* one_door_ovens, multi_door_ovens, label_printer, guarded_cell }
+                Self { $($name: settings.$name.clone(),)* one_door_ovens, multi_door_ovens, label_printer, guarded_cell, guard_declared }
             }
         }
 
@@ -92,8 +98,9 @@ macro_rules! settings {
                 let one_door_ovens = self.one_door_ovens.unwrap_or_else(|| current.one_door_ovens.clone());
                 let multi_door_ovens = self.multi_door_ovens.unwrap_or_else(|| current.multi_door_ovens.clone());
                 let guarded_cell = self.guarded_cell.unwrap_or(current.guarded_cell);
+                let guard_declared = self.guard_declared.unwrap_or(current.guard_declared);
                 let label_printer = self.label_printer.unwrap_or_else(|| current.label_printer.clone());
-                Settings { $($name: self.$name,)* one_door_ovens, multi_door_ovens, label_printer, guarded_cell }
+                Settings { $($name: self.$name,)* one_door_ovens, multi_door_ovens, label_printer, guarded_cell, guard_declared }
             }
         }
 

@@ -133,6 +133,7 @@ impl<'a> Simulation<'a> {
             self.schedule_failure(number);
         }
         self.send_reports();
+        self.give_all_clear();
         for (n, arrival) in self.plan.arrivals.iter().enumerate() {
             self.schedule(arrival.at, Event::Order(n));
         }
@@ -287,6 +288,14 @@ impl<'a> Simulation<'a> {
         self.schedule_incident_answers();
         self.schedule_deadline();
         applied.reply
+    }
+
+    /// Staff have started the arms before the first order arrives.
+    fn give_all_clear(&mut self) {
+        let first = self.kitchen.incidents().find(|it| matches!(it.question, Question::AllClear { .. }));
+        if let Some(incident) = first.map(|incident| incident.id) {
+            self.answer_incident(incident);
+        }
     }
 
     fn schedule_deadline(&mut self) {

@@ -221,6 +221,7 @@ def main(folder, *more):
             in_charge(site)
             for check in [check_access, check_sandbox, check_secrets, check_second_start]:
                 print(check(site), flush=True)
+            site.any("/v1/kitchen/settings", site.any("/v1/kitchen/settings") | {"guarded_cell": True}, "PUT")
             with Customers(site, client_token(site)) as customers:
                 inject_faults(site)
                 wait_for(f"{ORDERS_MIN} orders", lambda: len(customers.accepted) >= ORDERS_MIN, 300)

@@ -24,7 +24,7 @@ brokers = ["mqtt://{broker}"]
 embedded_broker = "{broker}"
 nodes = [{{ id = 1, peer = "{peer}", api = "{api}" }}]
 access.mode = "open"
-settings.adopt_at_once = true
+settings.guarded_cell = true
 [[menu.recipes]]
 id = "margherita"
 title = "Margherita"

@@ -109,6 +109,12 @@ def pair_devices(network, box):
     shorten_recipe(box)
 
 
+def declare_guard(box):
+    """Says that a fence keeps people out, so that the arms start by themselves."""
+    (box.home / "settings.json").write_text(json.dumps(read(box, "settings show") | {"guarded_cell": True}))
+    read(box, "settings put settings.json")
+
+
 def confirm_arms(box):
     """Says that both arms are out of the oven, which a restored kitchen can't know."""
 
@@ -121,6 +127,8 @@ def confirm_arms(box):
 
 
 def shorten_recipe(box):
+    """Prepares a kitchen for a test that cooks without a person."""
+    declare_guard(box)
     recipe = read(box, "recipes show margherita") | QUICK_TIMES
     (box.home / "margherita.json").write_text(json.dumps(recipe))
     read(box, "recipes put margherita margherita.json")

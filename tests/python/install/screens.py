@@ -158,6 +158,7 @@ def list_first_steps(network, box, page):
     copying = f"[backup]\ncopy_command = 'cp \"$BACKUP_FILE\" {elsewhere}'"
     return {
         "menu": add_menu,
+        "guard": lambda: kitchen.declare_guard(box),
         "devices": lambda: kitchen.pair_devices(network, box),
         "pizza": lambda: kitchen.cook(box, "test"),
         "hours": lambda: kitchen.read(box, "hours set Mo-Fr 11-22"),
@@ -177,7 +178,7 @@ def new_kitchen_shows_checklist_until_it_is_set_up(network):
         page.goto(re.search(r"https://\S+#code=\w+", box.processes[0].output)[0])
         expect(page.locator("#headline")).to_contain_text("follow the checklist")
         assert kitchen.call(box, "/v1/headline")[1]["level"] == "warning"
-        expect(page.locator(".first-steps:visible h2")).to_contain_text("0 of 8")
+        expect(page.locator(".first-steps:visible h2")).to_contain_text("0 of 9")
         inspect(page, "new-kitchen", sizes=(TABLET, PHONE))
         for name, complete in list_first_steps(network, box, page).items():
             open_item = page.locator(f".first-steps:visible [data-id={name}]:not([data-done])")

@@ -70,6 +70,14 @@ class PlainKitchen:
         self.processes = [subprocess.Popen(command, stdin=subprocess.DEVNULL) for command in self.commands]
         wait_until("all devices have connected", self.is_connected)
 
+    def give_all_clear(self):
+        def find_question():
+            questions = self.get("incidents?open=true")["items"]
+            return next((it for it in questions if it.get("devices") == ["loader", "unloader"]), None)
+
+        answer = {"decision": "resolved", "actor": "test", "reason": "clear"}
+        request(f"{self.url}/v1/incidents/{wait_until('both arms wait', find_question)['id']}/decision", answer, "POST")
+
     def switch_off(self):
         for process in self.processes:
             process.kill()

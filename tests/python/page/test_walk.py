@@ -18,10 +18,12 @@ REACH_IN = re.compile("take it out|take out|by hand|move it out|then move|remove
 def start_plain(program, tmp_path):
     with contextlib.ExitStack() as stack:
 
-        def start(**slots_by_oven):
+        def start(is_clear=True, **slots_by_oven):
             kitchen = PlainKitchen(program, tmp_path, **slots_by_oven)
             stack.callback(kitchen.switch_off)
             kitchen.switch_on()
+            if is_clear:
+                kitchen.give_all_clear()
             return kitchen
 
         yield start
@@ -66,16 +68,32 @@ def test_power_cut_gives_one_list_with_arms_first_and_one_tap_per_place(start_pl
     kitchen.switch_on()
 
     page = open_kitchen(new_page, kitchen)
-    places = ["1. oven2loader has stopped", "2. oven1unloader has stopped", "3. loaderSomething was left"]
+    places = ["1. oven2loader has stopped", "2. oven1unloader has stopped", "3. loaderSomething was left", "will move"]
     expect(page.locator("#incidents .question")).to_contain_text(places)
     for view in ["tablet", "whole"]:
         show(page, view)
         inspect(page, f"walk-{view}", sizes=[TABLET], schemes=["light"])
-    for name in ["All done at oven2", "All done at oven1", "It is empty now"]:
+    for name in ["All done at oven2", "All done at oven1", "It is empty now", "Everyone is clear"]:
         tap(page, name)
     kitchen.wait_until_ready("first")
     kitchen.wait_until_ready("second")
     expect(page.locator("#todo .card")).to_have_count(0)
+
+
+def test_new_arms_wait_for_one_tap_and_setup_asks_once_about_guard(start_plain, new_page):
+    kitchen = start_plain(is_clear=False, oven1=1)
+    kitchen.put("orders/first", {"items": ["margherita"]})
+    page = open_kitchen(new_page, kitchen)
+    expect(page.locator("#headline")).to_contain_text("loader, unloader will move")
+    assert kitchen.get("orders/first")["status"] == "ACCEPTED"
+    tap(page, "Everyone is clear, and nothing is parked")
+    kitchen.wait_until_ready("first")
+    show(page, "setup")
+    step = page.locator(".first-steps [data-id=guard]:visible")
+    step.get_by_role("button", name="No, people can reach").click()
+    expect(step).to_contain_text("✓")
+    expect(step.get_by_role("button")).to_have_count(0)
+    assert "guarded_cell" not in kitchen.get("kitchen/settings")
 
 
 def test_jam_takes_four_taps_and_no_dialog(start_plain, new_page):

@@ -120,7 +120,7 @@ class Site(contextlib.ExitStack):
         kitchen = self.start_server("kitchen", "controller", address, config)
         self.start("devices", "device", "--kitchen", "k1", "--broker", f"mqtt://{broker}", "--speed-pct", "6000")
         wait_for("the devices", lambda: len(kitchen.get("/v1/devices")["items"]) == 11)
-        wait_for("the kitchen to be NORMAL", lambda: kitchen.get("/v1/kitchen")["state"] == "NORMAL")
+        wait_for("the kitchen to be NORMAL", lambda: start_arms(kitchen))
         quote = {"items": ["margherita"]}
         wait_for("a quote", lambda: backend.find_status("POST", "/v1/quotes", quote) == 200)
         return kitchen
@@ -128,6 +128,15 @@ class Site(contextlib.ExitStack):
     def create_backend_token(self, role, name):
         command = [self.program, "backend", "token", "--config", self.folder / "backend.toml"]
         return subprocess.check_output([*command, "--role", role, "--name", name], text=True, env=ENVIRONMENT).strip()
+
+
+def start_arms(kitchen):
+    """Gives the all-clear if the release asks for it. Returns whether all devices work."""
+    answer = {"decision": "resolved", "actor": "test", "reason": "clear"}
+    for question in kitchen.get("/v1/incidents?open=true")["items"]:
+        if question["kind"] == "all_clear":
+            kitchen.call("POST", f"/v1/incidents/{question['id']}/decision", answer)
+    return kitchen.get("/v1/kitchen")["state"] == "NORMAL"
 
 
 def cook(backend, order, token=ROOT_TOKEN, **fields):

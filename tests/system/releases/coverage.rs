@@ -152,6 +152,8 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
         "FOLLOWED_RECIPES" => matches!(entry.command, Command::FollowRecipe(_)) && applied.reply == Reply::Done,
         "SIGNED_HOLDS" => matches!(entry.command, Command::HoldZone { held: true, .. }) && step.differs_from(Rules::ERASED_GUESTS),
         "SHARED_DOORS" => after.attempts().any(|attempt| after.settings().multi_door_ovens.contains(&attempt.device)),
+        "ALL_CLEAR" => after.devices().any(|it| it.awaits_all_clear && !it.facts.kind.is_robot()),
+        "STOPPING_LOCKS" => after.devices().any(|robot| robot.is_held_by_lock),
         "HANDOVERS" => after.orders().any(|order| !order.handover.phone.is_empty()),
         "PRINTED_LABELS" => after.print_queue().is_some_and(|queue| queue.labels.iter().any(|label| label.tries > 0)),
         "ERASED_GUESTS" => after.guest_retention().erased_upto > 0,

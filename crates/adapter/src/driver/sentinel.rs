@@ -51,8 +51,9 @@ const LEASE: &str = r#"sleep "$1"; echo -1"#;
 const LINES: &str = r#"{ printf '%s\n' "$DEVICE_REQUESTS"; sleep 8; } | /bin/sh -c "$DEVICE_LINES""#;
 
 /// Runs the command `$DEVICE_HALT` for all lanes at once, and repeats it if `$DEVICE_REPEATS` is set.
-const EACH_LANE: &str = r#"for DEVICE_LANE in $DEVICE_LANES; do
-    export DEVICE_LANE
+const EACH_LANE: &str = r#"job=$DEVICE_JOB
+for lane in $DEVICE_LANES; do
+    export DEVICE_LANE="$lane" DEVICE_JOB="$job.$lane"
     until /bin/sh -c "$DEVICE_HALT" || [ -z "$DEVICE_REPEATS" ]; do sleep 1; done &
 done
 wait"#;
@@ -63,6 +64,13 @@ pub(super) struct Sentinel {
     input: PipeWriter,
     /// The end of the last timed lease. None if the sentinel waits for the adapter's end instead.
     leased_until: Option<Instant>,
+}
+
+impl Sentinel {
+    /// Ends the sentinel, its leases, and any request that it is sending.
+    fn dismiss(&self) {
+        let _ = kill_process_group(find_group(&self.process), Signal::KILL);
+    }
 }
 
 impl Driver {
@@ -82,7 +90,7 @@ impl Driver {
     /// Tells the sentinel that all work has ended safely. A kitchen's oven may still be hot, so it keeps one lease for the next adapter.
     pub(crate) fn confirm_shutdown(&self) -> io::Result<()> {
         let Some(sentinel) = self.sentinel.lock().take() else { return Ok(()) };
-        let _ = kill_process_group(find_group(&sentinel.process), Signal::KILL);
+        sentinel.dismiss();
         if sentinel.leased_until.is_some() { self.lease_heat(IDLE_LEASE) } else { Ok(()) }
     }
 
@@ -129,7 +137,7 @@ impl Driver {
         // A sentinel acts only once. One that may have begun to act is replaced, so that it can't switch off a new bake.
         let is_waiting = |it: &Sentinel| it.leased_until.is_some_and(|until| until > Instant::now() + RENEWAL_INTERVAL);
         if !current.as_ref().is_some_and(is_waiting) {
-            let _ = current.as_ref().map(|old| kill_process_group(find_group(&old.process), Signal::KILL));
+            current.iter().for_each(Sentinel::dismiss);
             *current = self.spawn_oven_sentinel()?;
         }
         let Some(sentinel) = current.as_mut() else { return Ok(()) };

@@ -17,7 +17,7 @@ pub struct Checklist {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct ChecklistItem {
-    /// `menu`, `devices`, `hours`, `people`, `nodes`, `backups`, `alerts` or `pizza`.
+    /// `menu`, `devices`, `guard`, `hours`, `people`, `nodes`, `backups`, `alerts` or `pizza`.
     pub id: String,
     pub is_done: bool,
 }

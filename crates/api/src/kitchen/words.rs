@@ -80,7 +80,7 @@ words! {
     /// The factor that limits the kitchen's output.
     BottleneckWord: "prep" "ovens" "finish" "the longest pizza";
     /// Kind of incident.
-    QuestionWord: "where_is_pizza" "clear_lane" "judge_pizza" "item_fails" "twin_devices" "obeys_another_controller" "ignores_instructions" "another_cluster" "emergency_stop" "remove_from_counter" "slot_disputed" "remove_from_oven" "pizza_fell" "refill" "cold_oven" "order_overdue" "no_oven" "holding_limit" "cleaning" "allergen_removed" "menu_restored" "robot_in_the_way" "allergy_conflict" "allergen_added" "pizza_taken_out" "allergy_unread" "allergen_served" "bake_unconfirmed" "no_temperature" "precaution_kept";
+    QuestionWord: "where_is_pizza" "clear_lane" "judge_pizza" "item_fails" "twin_devices" "obeys_another_controller" "ignores_instructions" "another_cluster" "emergency_stop" "remove_from_counter" "slot_disputed" "remove_from_oven" "pizza_fell" "refill" "cold_oven" "order_overdue" "no_oven" "holding_limit" "cleaning" "allergen_removed" "menu_restored" "robot_in_the_way" "allergy_conflict" "allergen_added" "pizza_taken_out" "allergy_unread" "allergen_served" "bake_unconfirmed" "no_temperature" "precaution_kept" "all_clear";
     /// A reason why an order may not leave the kitchen.
     DoubtWord: "allergy_conflict" "allergy_unread" "holding_limit" "bake_unconfirmed" "pizza_rejected" "menu_restored" "any_allergy" "note_unread";
     /// How much spare capacity the kitchen keeps in case an after-oven robot fails. See docs/plan/scheduling.md for the four policies.

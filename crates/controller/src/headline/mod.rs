@@ -274,6 +274,7 @@ impl Facts {
         };
         // A stopped arm may be the reason why no robot unloads the ovens.
         let arm = unattended.as_ref().and_then(|_| describe_first(|it| matches!(it, Question::RobotInTheWay { .. })));
+        let all_clear = describe_first(|it| matches!(it, Question::AllClear { .. }));
         let waiting = incident.filter(|incident| kitchen.measure_urgency(incident, now) > Urgency::New);
         // An alarm about a guest is urgent from its start, and has not waited yet.
         let waiting = waiting.filter(|incident| now.saturating_sub(incident.raised_at) >= 60_000);
@@ -290,7 +291,7 @@ impl Facts {
             are_devices_silent: kitchen.are_devices_silent() || replica.control.is_standstill(),
             unattended,
             stopping: kitchen.list_stopping_robots().map(ToString::to_string).collect(),
-            vital_questions: arm.into_iter().chain(describe_first(endangers_guest)).collect(),
+            vital_questions: [arm, describe_first(endangers_guest), all_clear].into_iter().flatten().collect(),
             is_out_of_order: kitchen.status().state == KitchenState::OutOfOrder,
             ovens_in_use: name(&|d| d.facts.can(Action::Bake) && d.lanes.values().any(|lane| !lane.is_free())),
             stalled: STAGES.into_iter().filter(|action| is_stalled(kitchen, *action)).collect(),

@@ -98,6 +98,7 @@ pub(super) fn describe_subject(question: &Question, kitchen: &Kitchen) -> Messag
         }
         Question::ColdOven { device } => Message::new("question.cold_oven").with("device", device),
         Question::NoTemperature { device } => Message::new("question.no_temperature").with("device", device),
+        Question::AllClear { robots } => Message::new("question.all_clear").with("devices", join(robots)),
         Question::PrecautionKept(kept) => describe_kept(kept, kitchen),
         Question::OrderOverdue { order } => Message::new("question.order_overdue").with("order", name_open(order)),
         Question::HoldingLimit { order, pizzas } => {

@@ -183,7 +183,8 @@ impl Site {
             storage: StorageConfig::default(),
             menu: MenuConfig { speed: self.speed, ..MenuConfig::default() },
             enrolment: None,
-            settings: self.settings.clone(),
+            // No person can reach into a simulated line.
+            settings: Settings { guarded_cell: true, ..self.settings.clone() },
             log: telemetry::Options::default(),
             history: None,
         }

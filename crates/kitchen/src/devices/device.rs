@@ -307,6 +307,12 @@ pub struct Device {
     /// Kitchen time at which a pizza last fell off a conveyor. Since rules version 11.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub last_fall_at: Millis,
+    /// True for an arm that waits for a person's all-clear, and for an oven that is switched off until then. Since rules version 12.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub awaits_all_clear: bool,
+    /// True while a robot is on hold because its task is in a locked station. Since rules version 12.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub is_held_by_lock: bool,
 }
 
 impl Device {
@@ -351,6 +357,8 @@ impl Device {
             program: None,
             position: Position::Unstated,
             last_fall_at: 0,
+            awaits_all_clear: false,
+            is_held_by_lock: false,
         }
     }
 
@@ -362,6 +370,7 @@ impl Device {
             && self.quarantine.is_none()
             && self.preheating_since.is_none()
             && self.unmeasured_since.is_none()
+            && !self.awaits_all_clear
             && self.cleaning_phase() != super::cleaning::Phase::Drained
             && !self.held
             && !self.estop
@@ -390,6 +399,7 @@ impl Device {
             && self.life == Life::Live
             && self.fence == epoch
             && self.rest_until.is_none()
+            && !self.awaits_all_clear
             && !self.held
             && !self.estop
             && self.mode == Mode::Automatic
@@ -423,7 +433,7 @@ impl Device {
             Life::Suspect => return "SUSPECT",
             Life::Live => {}
         }
-        if self.quarantine.is_some() || self.recovery == Recovery::Clearing {
+        if self.quarantine.is_some() || (self.recovery == Recovery::Clearing && !self.awaits_all_clear) {
             "QUARANTINED"
         } else if self.boot.is_none() {
             "SUSPECT"
@@ -433,7 +443,7 @@ impl Device {
             "SUSPENDED"
         } else if self.standing == Standing::Draining || self.cleaning_phase() == super::cleaning::Phase::Drained {
             "DRAINING"
-        } else if self.unmeasured_since.is_some() {
+        } else if self.unmeasured_since.is_some() || self.awaits_all_clear {
             "SUSPENDED"
         } else if self.preheating_since.is_some() {
             "PREHEATING"

@@ -84,6 +84,24 @@ pub(super) fn keep_zone_hold(kitchen: &mut Kitchen, id: &DeviceId, new_zone: &st
     discipline::announce_change(kitchen, id, reason);
 }
 
+pub(crate) fn set_awaits_all_clear(kitchen: &mut Kitchen, id: &DeviceId, is_waiting: bool) {
+    if kitchen.devices.get(id).is_some_and(|device| device.awaits_all_clear != is_waiting) {
+        kitchen.devices.get_mut(id).expect("it was looked up above").awaits_all_clear = is_waiting;
+        let reason = if is_waiting { DeviceReason::AwaitsAllClear } else { DeviceReason::AllClearGiven };
+        discipline::announce_change(kitchen, id, reason);
+    }
+}
+
+/// Begins or ends the hold that a lock puts on a robot. The next lease would say the same, but up to a heartbeat later.
+pub(crate) fn set_held_by_lock(kitchen: &mut Kitchen, id: &DeviceId, is_held: bool) {
+    let Some(robot) = kitchen.devices.get_mut(id) else { return };
+    robot.is_held_by_lock = is_held;
+    if !robot.held {
+        instruct_device(kitchen, id, if is_held { Op::Hold } else { Op::Resume });
+    }
+    work::mark_held_attempts(kitchen);
+}
+
 /// Sends `resume` again if it has expired unanswered. No lease ends a hold by instruction, so the device would stay paused for good.
 pub(crate) fn repeat_resumes(kitchen: &mut Kitchen) {
     let waiting = kitchen.devices.values().filter(|device| {

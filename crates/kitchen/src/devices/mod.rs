@@ -24,7 +24,7 @@ pub(crate) use contents::recall::{recall_loaded_pizza, review_recalled_pizzas};
 pub(crate) use contents::sensors::{
     SETTLE_MS, Sensors, expect_reading, expect_readings, is_unsettled, postpone_dispute, review_sensors,
 };
-pub(crate) use directives::{confirm_resume, direct_device, repeat_resumes};
+pub(crate) use directives::{confirm_resume, direct_device, repeat_resumes, set_awaits_all_clear, set_held_by_lock};
 pub(crate) use health::availability::{can_take_pizza, can_use_lane, count_unusable_lanes, is_available, is_operable};
 pub(crate) use health::blame::withdraw_blame;
 pub(crate) use health::complaints::note_complaint;
@@ -89,6 +89,12 @@ impl Devices {
     pub(crate) fn set_position(&mut self, id: &DeviceId, position: Position) {
         if self.get(id).is_some_and(|robot| robot.position != position) {
             self.get_mut(id).expect("it was looked up above").position = position;
+        }
+    }
+
+    pub(crate) fn set_recovery(&mut self, id: &DeviceId, recovery: Recovery) {
+        if let Some(device) = self.get_mut(id) {
+            device.recovery = recovery;
         }
     }
 

@@ -102,6 +102,9 @@ pub(crate) fn record_report(
     if control::record_control(kitchen, id, report, foreign) {
         return Ok(Reply::Done);
     }
+    if known_boot != Some(report.boot) {
+        people::require_all_clear(kitchen, id);
+    }
     let rebooted = known_boot.is_some_and(|boot| boot != report.boot);
     if rebooted {
         recall::recall_pizzas(kitchen, id);

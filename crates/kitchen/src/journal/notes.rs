@@ -168,6 +168,7 @@ impl Question {
             | Self::RobotInTheWay { .. }
             | Self::ColdOven { .. }
             | Self::NoTemperature { .. }
+            | Self::AllClear { .. }
             | Self::PrecautionKept(_)
             | Self::NoOven(_)
             | Self::Cleaning { .. }

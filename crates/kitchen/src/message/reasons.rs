@@ -59,6 +59,10 @@ pub(crate) enum DeviceReason {
     TemperatureReported,
     #[error("staff let it bake without a thermometer")]
     TemperatureWaived,
+    #[error("it waits until a person says that everyone is clear")]
+    AwaitsAllClear,
+    #[error("it no longer waits for a person's all-clear")]
+    AllClearGiven,
     #[error("it is too cold")]
     TooCold,
     #[error("it is no longer preheating")]
@@ -169,4 +173,6 @@ pub(crate) enum Ending {
     BakeConfirmed,
     #[error("the oven reports its temperature again, or is out of service")]
     TemperatureReported,
+    #[error("no arm waits for it any more")]
+    NoArmWaits,
 }

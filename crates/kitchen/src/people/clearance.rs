@@ -47,6 +47,7 @@ impl Question {
             | Self::ColdOven { .. }
             | Self::BakeUnconfirmed { .. }
             | Self::NoTemperature { .. }
+            | Self::AllClear { .. }
             | Self::PrecautionKept(_)
             | Self::OrderOverdue { .. }
             | Self::NoOven(_)
@@ -104,15 +105,13 @@ pub(crate) fn works_at(kitchen: &Kitchen, robot: &Device, station: &DeviceId) ->
 
 /// An open attempt may run until there is proof that it has ended, unless its robot has confirmed that a hold has stopped it.
 fn may_be_moving(kitchen: &Kitchen, robot: &Device, station: &DeviceId) -> bool {
-    let is_heard = robot.life == Life::Live && robot.fence == kitchen.epoch();
-    let is_paused = kitchen.is_held(&robot.id) && is_heard && kitchen.pauses.contains(&robot.id);
     let mut attempts = kitchen.attempts.values().filter(|attempt| attempt.device == robot.id);
     let is_testing = robot.id == *station && matches!(robot.recovery, Recovery::SelfTest(_));
     let is_here = |attempt: &crate::Attempt| {
         let left = kitchen.obstructions.get(attempt.lane()).map(|obstruction| &obstruction.place);
         attempt.touches.iter().chain(left).any(|place| place.device == *station)
     };
-    !is_paused && (is_testing || attempts.any(is_here))
+    !has_paused(kitchen, robot) && (is_testing || attempts.any(is_here))
 }
 
 /// Returns true if the device is a robot on hold that has not confirmed that it stands still.
@@ -120,11 +119,17 @@ pub(crate) fn is_stopping(kitchen: &Kitchen, robot: &Device) -> bool {
     if !is_robot(robot) || !kitchen.is_held(&robot.id) {
         return false;
     }
-    let is_heard = robot.life == Life::Live && robot.fence == kitchen.epoch();
-    let may_start = !is_heard || matches!(robot.condition, Condition::Idle | Condition::Execute);
+    let may_start = !is_heard(kitchen, robot) || matches!(robot.condition, Condition::Idle | Condition::Execute);
     let mut attempts = kitchen.attempts.values().filter(|attempt| attempt.device == robot.id);
-    let has_paused = is_heard && kitchen.pauses.contains(&robot.id);
-    !has_paused && attempts.any(|attempt| may_start || attempt.started_at.is_some())
+    !has_paused(kitchen, robot) && attempts.any(|attempt| may_start || attempt.started_at.is_some())
+}
+
+fn has_paused(kitchen: &Kitchen, robot: &Device) -> bool {
+    kitchen.is_held(&robot.id) && is_heard(kitchen, robot) && kitchen.pauses.contains(&robot.id)
+}
+
+fn is_heard(kitchen: &Kitchen, robot: &Device) -> bool {
+    robot.life == Life::Live && robot.fence == kitchen.epoch()
 }
 
 /// Returns true if something other than this kitchen can move the robot.

@@ -49,6 +49,7 @@ impl Question {
             | Self::MenuRestored { .. }
             | Self::PizzaFell { .. }
             | Self::RobotInTheWay { .. }
+            | Self::AllClear { .. }
             | Self::ColdOven { .. } => &[RESOLVED],
         }
     }

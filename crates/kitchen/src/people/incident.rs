@@ -111,6 +111,8 @@ pub enum Question {
     NoTemperature { device: DeviceId },
     /// A change lacked a precaution, and did not name its removal. Since rules version 12.
     PrecautionKept(crate::menu::KeptPrecaution),
+    /// Arms have been paired or have restarted, and don't move until a person allows it. Since rules version 12.
+    AllClear { robots: Vec<DeviceId> },
 }
 
 /// The facts by which staff know an order or a pizza. An incident keeps them, because it can outlast the order.
@@ -217,6 +219,10 @@ impl Question {
                 "Oven {device} no longer reports its temperature, and gets no pizzas. Repair its thermometer. Or check that it is hot, and choose `good` to bake without one"
             ),
             Self::PrecautionKept(kept) => kept.describe(),
+            Self::AllClear { robots } => format!(
+                "These arms move as soon as you answer: {}. Check that everyone is clear, and that nothing is parked in an oven or a gripper. Then choose `resolved`",
+                Vec::from_iter(robots.iter().map(DeviceId::as_str)).join(", ")
+            ),
             Self::AllergenAdded(added) => added.describe(),
             Self::Refill(refill) => refill.describe(),
             Self::AllergenRemoved(removed) => removed.describe(),

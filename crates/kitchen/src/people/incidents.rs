@@ -109,6 +109,7 @@ pub(crate) fn close_incidents_about(kitchen: &mut Kitchen, id: PizzaId, ending: 
         | Question::AllergyConflict { .. }
         | Question::MenuRestored { .. }
         | Question::NoTemperature { .. }
+        | Question::AllClear { .. }
         | Question::PrecautionKept(_)
         | Question::RobotInTheWay { .. }
         | Question::ColdOven { .. }
@@ -243,6 +244,7 @@ fn follow_decision(kitchen: &mut Kitchen, question: &Question, decision: &Decisi
         }
         (Question::ColdOven { device }, Decision::Resolved) => devices::restart_preheating(kitchen, device),
         (Question::NoTemperature { device }, _) => devices::waive_thermometer(kitchen, device),
+        (Question::AllClear { robots }, _) => super::all_clear::give_all_clear(kitchen, robots),
         (Question::PrecautionKept(kept), _) => menu::follow_precaution_decision(kitchen, kept, decision),
         (Question::TwinDevices { device }, Decision::Resolved) => devices::end_quarantine(kitchen, device),
         (Question::EmergencyStop { zone, .. }, Decision::Resolved) => kitchen.holds.release_unowned_zone(zone),

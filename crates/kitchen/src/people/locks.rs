@@ -5,7 +5,7 @@
 //! by then: the person's hands may already be inside. `clearance` tells staff which case applies. In a guarded cell, `claims` delays
 //! the lock.
 //!
-//! A lock is not a safety function. It only stops the kitchen from sending robots.
+//! A lock is not a safety function. It keeps the kitchen from sending robots, and puts those on hold that are inside.
 
 use std::collections::BTreeMap;
 
@@ -58,6 +58,23 @@ pub(crate) fn review_locks(kitchen: &mut Kitchen) {
         if lock != Some(Lock::Asked(incident)) && (lock.is_some() || may_lock(kitchen, &station)) {
             kitchen.locks.rows.insert(station, Lock::Asked(incident));
         }
+    }
+    if kitchen.rules().holds_robots_for_locks() {
+        hold_robots_inside(kitchen);
+    }
+}
+
+/// Keeps a robot on hold for as long as it has a started task in a locked station. It then pauses, or stops that task.
+fn hold_robots_inside(kitchen: &mut Kitchen) {
+    let is_inside = |robot: &Device| {
+        let mut started = kitchen.attempts.values().filter(|it| it.device == robot.id && it.started_at.is_some());
+        !kitchen.locks.is_empty()
+            && robot.facts.kind.is_robot()
+            && started.any(|attempt| attempt.touches.iter().any(|place| kitchen.locks.contains(&place.device)))
+    };
+    let changed = kitchen.devices.values().filter(|robot| robot.is_held_by_lock != is_inside(robot));
+    for (id, is_held) in Vec::from_iter(changed.map(|robot| (robot.id.clone(), !robot.is_held_by_lock))) {
+        devices::set_held_by_lock(kitchen, &id, is_held);
     }
 }
 

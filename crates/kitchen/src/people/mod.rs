@@ -1,6 +1,7 @@
 //! Manages incidents, holds, API tokens and the audit log.
 
 pub mod access;
+mod all_clear;
 pub mod audit;
 mod audit_sections;
 mod claims;
@@ -14,6 +15,7 @@ mod reminders;
 mod zones;
 
 // Entry points for other folders.
+pub(crate) use all_clear::{is_waiting_arm, require_all_clear, review_all_clear};
 pub(crate) use audit::{record_removed_allergen, record_request};
 pub(crate) use claims::{claim_incident, end_waiting};
 pub(crate) use clearance::{find_clearance, is_stopping, works_at};

@@ -63,6 +63,7 @@ impl Question {
             | Self::RobotInTheWay { .. }
             | Self::ColdOven { .. }
             | Self::NoTemperature { .. }
+            | Self::AllClear { .. }
             | Self::ObeysAnotherController { .. }
             | Self::DevicesUncontrolled { .. }
             | Self::AnotherCluster { .. } => true,
@@ -96,6 +97,7 @@ fn name_subject(kitchen: &Kitchen, question: &Question) -> DeviceId {
         | Question::ColdOven { device }
         | Question::NoTemperature { device } => Some(device),
         Question::RobotInTheWay { robot, .. } => Some(robot),
+        Question::AllClear { robots } => robots.first(),
         _ => question.find_station().or_else(|| find_holder(kitchen, question)),
     };
     device.cloned().unwrap_or_else(|| KITCHEN.parse().expect("the constant is a valid ID"))

@@ -113,6 +113,9 @@ fn idle(kitchen: &Kitchen, device: &Device) -> Explanation {
         let scope = if all { "the whole kitchen".to_owned() } else { format!("its zone {:?}", device.facts.zone) };
         return why("held", format!("{scope} is on hold"), None);
     }
+    if device.awaits_all_clear {
+        return why("incident", "it waits for the answer to the incident all_clear".to_owned(), None);
+    }
     if let Some(at) = device.rest_until.filter(|_| device.is_up()) {
         let text = "it refused a task, and gets new work after a short delay".to_owned();
         return why("resting", text, Some(at.saturating_sub(now)));

@@ -1,7 +1,7 @@
 //! Keeps robots out of ovens and shelves that are on hold, in maintenance or locked, because a person may be working there. Since rules
 //! version 4.
 //!
-//! A transfer that has started is completed, so that the arm does not stop inside a hot oven.
+//! A transfer that has started is completed, so that the arm does not stop inside a hot oven. Only a lock ends it (`people::locks`).
 
 use crate::attempt::Attempt;
 use crate::device::Standing;

@@ -41,9 +41,13 @@ impl Kitchen {
         people::find_clearance(self, station)
     }
 
-    /// Returns the robots that are on hold, but have not confirmed that they stand still.
+    /// Returns true if the device is a robot on hold that has not confirmed that it stands still.
+    pub fn is_stopping(&self, device: &crate::Device) -> bool {
+        people::is_stopping(self, device)
+    }
+
     pub fn list_stopping_robots(&self) -> impl Iterator<Item = &DeviceId> {
-        self.devices.values().filter(|device| people::is_stopping(self, device)).map(|robot| &robot.id)
+        self.devices.values().filter(|device| self.is_stopping(device)).map(|robot| &robot.id)
     }
 
     /// Returns how loudly an open incident must be shown.

@@ -240,6 +240,6 @@ impl Kitchen {
 
     /// Returns true if the device, its zone or the whole kitchen is on hold.
     pub fn is_held(&self, device: &DeviceId) -> bool {
-        self.devices.get(device).is_some_and(|d| d.held || self.holds.covers_zone(&d.facts.zone))
+        self.devices.get(device).is_some_and(|d| d.held || d.is_held_by_lock || self.holds.covers_zone(&d.facts.zone))
     }
 }

@@ -122,6 +122,8 @@ fn ask_when_due(kitchen: &mut Kitchen, slot: Place, removal: Removal) {
     let ask_at = match ride {
         Some(ride) => ride.falls_at + FALL_WAIT_MS,
         None if devices::is_stuck_in_lane(kitchen, &slot) => 0,
+        // A request for hands would lock the oven, although one tap lets a robot do the job.
+        None if awaits_all_clear(kitchen, &slot) => return,
         None if is_robot_due(kitchen, &slot) => removal.since + ROBOT_WAIT_MS,
         None if may_robot_return(kitchen, &slot) => removal.since + RESTART_WAIT_MS,
         None => 0,
@@ -132,6 +134,18 @@ fn ask_when_due(kitchen: &mut Kitchen, slot: Place, removal: Removal) {
     let question = Question::RemoveFromOven { pizza: removal.pizza, place: slot.clone() };
     let incident = Some(people::raise_incident(kitchen, question, None));
     kitchen.removals.rows.insert(slot, Removal { incident, ..removal });
+}
+
+fn awaits_all_clear(kitchen: &Kitchen, slot: &Place) -> bool {
+    kitchen.devices.values().any(people::is_waiting_arm) && may_robot_return(kitchen, slot)
+}
+
+/// Gives the robots their whole time for each pizza again, after they have had to wait for a person.
+pub(crate) fn restart_removals(kitchen: &mut Kitchen) {
+    let now = kitchen.now();
+    for slot in Vec::from_iter(kitchen.removals.keys().cloned()) {
+        kitchen.removals.rows.get_mut(&slot).expect("it was just listed").since = now;
+    }
 }
 
 /// Returns true if a working robot has been told to take something out of the slot.

@@ -43,6 +43,7 @@ impl Line {
                 Decision::Bad
             }
             Question::NoTemperature { .. } => Decision::Good,
+            Question::AllClear { .. } => Decision::Resolved,
             Question::PrecautionKept(_) => Decision::Keep,
             Question::PizzaTakenOut { .. } => Decision::Bad,
             Question::ItemFails { .. } | Question::OrderOverdue { .. } => Decision::Retry,

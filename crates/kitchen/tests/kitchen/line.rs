@@ -92,6 +92,8 @@ pub struct Line {
     pub stop_at: Option<PizzaState>,
     /// If true, the main backend responds immediately whenever the kitchen is waiting for it.
     pub backend_answers: bool,
+    /// If true, a person gives each all-clear at once.
+    pub gives_all_clear: bool,
     /// The API caller of the requests that follow.
     pub caller: Option<AuditContext>,
     /// Wall-clock time at kitchen time 0.
@@ -127,6 +129,7 @@ impl Line {
             worked_at: 0,
             stop_at: None,
             backend_answers: true,
+            gives_all_clear: true,
             caller: None,
             wall_offset: 1_700_000_000_000,
             log: Vec::new(),
@@ -232,7 +235,23 @@ impl Line {
         if self.backend_answers {
             self.answer_for_backend();
         }
+        if self.gives_all_clear {
+            self.give_all_clear();
+        }
         applied.reply
+    }
+
+    pub fn find_all_clear(&self) -> Option<u64> {
+        let mut open = self.kitchen().incidents().filter(|incident| incident.answer.is_none());
+        open.find(|incident| matches!(incident.question, brigade_kitchen::Question::AllClear { .. })).map(|it| it.id)
+    }
+
+    pub fn give_all_clear(&mut self) {
+        let Some(incident) = self.find_all_clear() else { return };
+        let decision = brigade_kitchen::Decision::Resolved;
+        let caller = self.caller.take();
+        self.request(Command::DecideIncident { incident, decision, actor: "cook".to_owned(), reason: String::new() });
+        self.caller = caller;
     }
 
     pub fn answer_for_backend(&mut self) {

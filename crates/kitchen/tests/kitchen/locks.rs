@@ -26,6 +26,34 @@ fn burn_pizza() -> Line {
     line
 }
 
+/// Locks `oven` while a robot discards a pizza from its slot 0. Returns that robot.
+pub fn lock_oven_around_robot(line: &mut Line, oven: &str) -> String {
+    line.order("locked-in", &["plain"]);
+    line.until_state(PizzaState::Baking);
+    let slot = line.pizza().oven.clone().unwrap();
+    assert_eq!(slot.device.as_str(), oven);
+    line.cancel("locked-in");
+    let robot = crate::stopped_robots::await_job(line, brigade_kitchen::Job::Discard);
+    line.world.put(place(&slot.device, 1 - slot.lane), "9.0.0".parse().unwrap());
+    line.device(oven).mode = brigade_kitchen::Mode::Manual;
+    line.until("the robot is on hold", |line| line.known(&robot).is_held_by_lock);
+    robot
+}
+
+#[test]
+fn lock_holds_robot_that_is_inside_until_answer() {
+    let mut line = Line::new(1, 0, 1, 0);
+    line.install("oven1", brigade_kitchen::DeviceKind::Oven, 2);
+    let robot = lock_oven_around_robot(&mut line, "oven1");
+    line.pass(200);
+    assert!(line.device(&robot).held);
+    line.device("oven1").mode = brigade_kitchen::Mode::Automatic;
+    line.answer_all();
+    line.order("o1", &["plain"]);
+    ends_ready(&mut line);
+    assert!(!line.device(&robot).held);
+}
+
 #[test]
 fn no_person_is_asked_if_robot_can_empty_oven() {
     let mut line = baking(1, 1, 1);

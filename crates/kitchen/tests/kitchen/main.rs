@@ -5,6 +5,7 @@
 
 mod access;
 mod alerts;
+mod all_clear;
 mod allergens;
 mod allergies;
 mod answers;

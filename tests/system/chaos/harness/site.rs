@@ -103,7 +103,8 @@ impl Site {
         let history = self.history().display().to_string();
         let snapshot_every = plan.snapshot_every;
         let log_keep = snapshot_every / 4;
-        let settings = Settings::default().under(plan.rules_max.map_or(Rules::NEWEST, Rules));
+        let settings =
+            Settings { guarded_cell: true, ..Settings::default() }.under(plan.rules_max.map_or(Rules::NEWEST, Rules));
         let mut more = toml::toml! {
             peers_trust_network = true
             history = history

@@ -91,6 +91,7 @@ impl Simulation {
         let mut session = Session::new(shown, boot, self.devices[device].facts.clone(), status);
         session.set_pausing(machine.pauses_on_hold());
         self.devices[device].running = Some((machine, session));
+        self.note_restart(device);
         self.trace.note(|| format!("{} has power", self.devices[device].id));
         self.reconnect_to_next_broker(device);
         self.wake_device(device, 1);
@@ -262,6 +263,7 @@ impl Simulation {
                 self.check_layout(device, &task);
                 self.check_arms(&task);
                 self.note_motion(device, &task);
+                self.check_all_clear(device);
                 self.ambush_start(device, &task);
                 self.wake_device(device, 1);
             }
@@ -277,7 +279,10 @@ impl Simulation {
                 machine.on_lane_cleared(now, lane);
                 it.adapter.iter().for_each(|adapter| adapter.confirm_empty(lane));
             }
-            Output::Selftest => machine.selftest(now),
+            Output::Selftest => {
+                machine.selftest(now);
+                self.check_all_clear(device);
+            }
             Output::Brokers(_) => {}
             Output::NextBroker => {
                 self.seen.count("devices switched to the next broker");

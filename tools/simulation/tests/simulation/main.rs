@@ -5,6 +5,7 @@
 
 mod adapters;
 mod agenda;
+mod all_clear;
 mod ambush;
 mod backend;
 mod bodies;

@@ -223,6 +223,7 @@ impl Simulation {
             | Question::DevicesUncontrolled { .. }
             | Question::AnotherCluster { .. }
             | Question::PizzaFell { .. }
+            | Question::AllClear { .. }
             | Question::ColdOven { .. }
             | Question::AllergenRemoved(_)
             | Question::AllergenAdded(_)

@@ -88,6 +88,7 @@ pub struct Simulation {
     pub facts: Option<Vec<brigade_history::DeviceFact>>,
     /// Time until which the cook answers no question.
     pub cook_away_until: Millis,
+    pub all_clear: crate::all_clear::AllClear,
     pub seen: Seen,
     pub trace: Trace,
     pub failure: Option<String>,
@@ -228,6 +229,7 @@ impl Simulation {
             motions: Default::default(),
             facts: is_scripted.then(Vec::new),
             cook_away_until: 0,
+            all_clear: Default::default(),
             seen: Seen::default(),
             trace: Trace { is_on: is_shown, ..Trace::default() },
             failure: None,
@@ -400,7 +402,10 @@ impl Simulation {
             Event::Apply { node, .. } => self.apply_if_heard(node),
             Event::Commit { proposal } => self.commit(proposal),
             Event::GiveUp { proposal } => self.give_up(proposal),
-            Event::RaftWatch => self.raft_watch(),
+            Event::RaftWatch => {
+                self.raft_watch();
+                self.give_all_clear();
+            }
             Event::Client => self.client(),
             Event::Retry { order } => self.place(order),
             Event::Cook => self.cook(),

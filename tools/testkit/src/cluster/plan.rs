@@ -34,9 +34,11 @@ impl Plan {
         let embedded = node.embedded_broker.as_ref().map_or(String::new(), |at| format!("embedded_broker = {at:?}\n"));
         let nodes = Vec::from_iter(members.iter().copied().map(render_member)).join(", ");
         let keys = String::from_iter(node.keys.iter().map(|(key, value)| format!("{key} = {value}\n")));
+        // Without a guard, the arms would wait for a person after each start.
+        let guard = if more.contains("settings") { "" } else { "settings.guarded_cell = true\n" };
         format!(
             "kitchen = {kitchen:?}\nnode = {id}\ndata_dir = {data_dir:?}\nbrokers = {brokers:?}\n{embedded}\
-             nodes = [{nodes}]\naccess = {{ {access} }}\n{keys}{more}"
+             nodes = [{nodes}]\naccess = {{ {access} }}\n{keys}{guard}{more}"
         )
     }
 

@@ -30,9 +30,11 @@ pub async fn show(State(api): State<Api>) -> Answer<Checklist> {
     let backups = upkeep::describe_backups(&api);
     api.read_now(|kitchen, _| {
         let packed = kitchen.meta().packed;
+        let settings = kitchen.settings();
         let mut steps = vec![
             ("menu", kitchen.recipes().any(|recipe| recipe.kind.is_pizza())),
             ("devices", has_whole_line(kitchen)),
+            ("guard", !kitchen.rules().awaits_all_clear() || settings.guarded_cell || settings.guard_declared),
             ("hours", kitchen.hours().is_some()),
             ("people", has_staff(kitchen)),
             ("nodes", nodes >= NODES_MIN),

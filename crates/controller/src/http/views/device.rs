@@ -26,7 +26,7 @@ impl DeviceView {
             standing: word(&device.standing),
             life: word(&device.life),
             held: kitchen.is_held(&device.id),
-            stopping: kitchen.list_stopping_robots().any(|robot| *robot == device.id),
+            stopping: kitchen.is_stopping(device),
             holds: HoldView::list(kitchen, &HoldTarget::Device(device.id.clone())),
             zone: device.facts.zone.clone(),
             model: device.facts.model.clone(),

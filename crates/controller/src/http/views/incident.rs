@@ -104,7 +104,7 @@ impl IncidentView {
             | Question::NoTemperature { device }
             | Question::Cleaning { device, .. }
             | Question::EmergencyStop { device, .. } => self.device = Some(device.to_string()),
-            Question::DevicesUncontrolled { devices, .. } => {
+            Question::DevicesUncontrolled { devices, .. } | Question::AllClear { robots: devices } => {
                 self.devices = devices.iter().map(ToString::to_string).collect()
             }
             Question::Refill(refill) => {
@@ -176,6 +176,7 @@ fn kind(question: &Question) -> &'static str {
         Question::BakeUnconfirmed { .. } => "bake_unconfirmed",
         Question::NoTemperature { .. } => "no_temperature",
         Question::PrecautionKept(_) => "precaution_kept",
+        Question::AllClear { .. } => "all_clear",
     }
 }
 

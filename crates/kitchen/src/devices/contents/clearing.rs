@@ -151,6 +151,7 @@ pub(crate) fn test_returned_devices(kitchen: &mut Kitchen) {
             && d.mode == Mode::Automatic
             && matches!(d.condition, Condition::Idle | Condition::Execute)
             && !d.held
+            && !d.awaits_all_clear
             && !d.estop
             && d.standing == Standing::Adopted
             && !kitchen.holds.covers_zone(&d.facts.zone)

@@ -77,7 +77,7 @@ fn update_preheating(kitchen: &mut Kitchen, id: &DeviceId) {
 
 /// Returns true if the oven is in service, and too cold for every recipe. An oven that is switched off or in maintenance is not preheating.
 fn is_too_cold(kitchen: &Kitchen, oven: &Device) -> bool {
-    let is_in_service = oven.standing == Standing::Adopted && oven.life != Life::Lost;
+    let is_in_service = oven.standing == Standing::Adopted && oven.life != Life::Lost && !oven.awaits_all_clear;
     let is_needed = |recipe: &Recipe| {
         recipe.kind.is_pizza() && (!recipe.is_removed || kitchen.pizzas.list_of(&recipe.id).next().is_some())
     };

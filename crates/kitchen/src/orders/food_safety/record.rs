@@ -143,6 +143,7 @@ pub(crate) fn is_about(incident: &Incident, id: PizzaId) -> bool {
         | Question::RobotInTheWay { .. }
         | Question::ColdOven { .. }
         | Question::NoTemperature { .. }
+        | Question::AllClear { .. }
         | Question::PrecautionKept(_)
         | Question::OrderOverdue { .. }
         | Question::NoOven(_)
@@ -293,6 +294,7 @@ fn incident(incident: &Incident) -> String {
         Question::BakeUnconfirmed { .. } => "bake-unconfirmed",
         Question::NoTemperature { .. } => "no-temperature",
         Question::PrecautionKept(_) => "precaution-kept",
+        Question::AllClear { .. } => "all-clear",
     };
     let Some(answer) = &incident.answer else { return format!("{} {question}: open", incident.id) };
     let by = if answer.actor.is_empty() { String::new() } else { format!(" by {}", answer.actor) };

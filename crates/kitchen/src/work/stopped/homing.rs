@@ -146,9 +146,10 @@ pub(in crate::work) fn find_limit_ms(kitchen: &Kitchen, robot: &DeviceId, planne
 }
 
 /// Tells staff if the robot is not ready within `PATIENCE_MS`. A hold of the whole kitchen resets that timer, except after a
-/// restore, when staff should check the arms before they resume.
+/// restore, when staff should check the arms before they resume. So does the wait for an all-clear.
 fn await_robot(kitchen: &mut Kitchen, gripper: &Place, obstruction: &Obstruction) {
-    let is_timed = !kitchen.holds.covers_zone("") || obstruction.is_restored;
+    let is_waiting = kitchen.devices.get(&gripper.device).is_some_and(|it| people::is_waiting_arm(it) && !it.starts_up);
+    let is_timed = !(kitchen.holds.covers_zone("") || is_waiting) || obstruction.is_restored;
     let since = is_timed.then(|| obstruction.waits_since.unwrap_or(kitchen.now()));
     if since != obstruction.waits_since {
         kitchen.obstructions.change(gripper, |it| it.waits_since = since);

@@ -1,6 +1,6 @@
 //! The chapter of the script in which the kitchen recovers from restarts, and an idle arm is in the way.
 
-use brigade_kitchen::{Command, Job, Rules};
+use brigade_kitchen::{Command, Directive, Job, Mode, Rules};
 
 use crate::line::Line;
 use crate::recovery::{lose_loader_in_guarded_cell, report_unclear};
@@ -23,4 +23,23 @@ pub fn recover_from_restarts(line: &mut Line) {
     line.power_on(&robot);
     line.finish_work();
     line.configure(|settings| settings.guarded_cell = false);
+    if line.supports(Rules::ALL_CLEAR) {
+        wait_for_people(line);
+    }
+}
+
+fn wait_for_people(line: &mut Line) {
+    line.configure(|settings| settings.guard_declared = true);
+    line.gives_all_clear = false;
+    ["b1", "b2"].into_iter().for_each(|arm| line.reboot(arm, 3_000));
+    line.pass(70_000);
+    line.gives_all_clear = true;
+    line.give_all_clear();
+    line.pass(10_000);
+    line.direct("oven1", Directive::Drain);
+    crate::locks::lock_oven_around_robot(line, "oven2");
+    line.device("oven2").mode = Mode::Automatic;
+    line.direct("oven1", Directive::Resume);
+    line.answer_all();
+    line.finish_work();
 }

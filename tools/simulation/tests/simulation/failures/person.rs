@@ -26,7 +26,11 @@ impl Person {
     /// Takes the next step if it is due. Returns true if the person has been at the devices, which then all work again.
     pub fn work(&mut self, sim: &mut Simulation, failed_at: Option<Millis>) -> bool {
         let (delay_ms, step_ms) = if self.staff == Staff::Absent { ABSENT_MS } else { SLOW_MS };
-        let first_question = sim.read_kitchen().incidents().next().map(|_| sim.now);
+        let first_question = sim
+            .read_kitchen()
+            .incidents()
+            .any(|it| !matches!(it.question, brigade_kitchen::Question::AllClear { .. }))
+            .then_some(sim.now);
         self.next_at = self.next_at.or(failed_at.or(first_question).map(|at| at + delay_ms));
         if self.next_at.is_none_or(|at| sim.now < at) {
             return false;

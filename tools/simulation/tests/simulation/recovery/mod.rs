@@ -162,8 +162,7 @@ fn list_equipped(rules: Rules) -> Vec<Setup> {
 }
 
 /// The nodes lose their power too, unless the seed is odd. Each machine needs its own time to start.
-fn run_power_cut(setups: &[Setup], seed: u64, is_shown: bool) -> Outcome {
-    let mut shift = open_shift(&setups[seed as usize % setups.len()], seed, is_shown);
+fn cut_power(shift: &mut Shift, seed: u64) {
     for node in (0..shift.sim.nodes.len()).filter(|_| seed.is_multiple_of(2)) {
         shift.sim.crash(node, true);
         shift.sim.repair_later(Fault::Dead(node), 3_000, 10_000);
@@ -172,6 +171,11 @@ fn run_power_cut(setups: &[Setup], seed: u64, is_shown: bool) -> Outcome {
         shift.sim.lose_power(device);
         shift.sim.repair_later(Fault::NoPower(device), 3_000, 10_000);
     }
+}
+
+fn run_power_cut(setups: &[Setup], seed: u64, is_shown: bool) -> Outcome {
+    let mut shift = open_shift(&setups[seed as usize % setups.len()], seed, is_shown);
+    cut_power(&mut shift, seed);
     let cut_at = shift.sim.now;
     let mut back_at = cut_at;
     while !shift.step_with_backlog().iter().any(|it| it.event == "started" && it.op.as_deref() == Some("prep")) {
@@ -189,8 +193,27 @@ fn run_power_cut(setups: &[Setup], seed: u64, is_shown: bool) -> Outcome {
 
 #[test]
 fn equipped_robots_recover_from_power_cut() {
-    let setups = list_equipped(Rules::NEWEST);
+    let guard = |setup| Setup { is_guarded: true, ..setup };
+    let setups = Vec::from_iter(list_equipped(Rules::NEWEST).into_iter().map(guard));
     run_seeds(6, &|seed, is_shown| run_power_cut(&setups, seed, is_shown));
+}
+
+/// The power returns at night, and the first person comes ten minutes later.
+fn run_power_cut_with_late_tap(setups: &[Setup], seed: u64, is_shown: bool) -> Outcome {
+    let mut shift = open_shift(&setups[seed as usize % setups.len()], seed, is_shown);
+    shift.sim.all_clear.away_until = shift.sim.now + 600_000;
+    cut_power(&mut shift, seed);
+    shift.pass(590_000);
+    if shift.sim.read_kitchen().devices().any(|it| it.facts.can(Action::Bake) && !it.awaits_all_clear) {
+        shift.sim.fail("an oven was left on".to_owned());
+    }
+    judge_recovery(shift, seed, Locks::Judged)
+}
+
+#[test]
+fn arms_wait_for_tap_after_power_cut_and_then_recover() {
+    let setups = list_equipped(Rules::NEWEST);
+    run_seeds(6, &|seed, is_shown| run_power_cut_with_late_tap(&setups, seed, is_shown));
 }
 
 /// Shows that the judge can fail.
