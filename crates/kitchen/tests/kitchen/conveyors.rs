@@ -63,7 +63,7 @@ fn pizzas_enter_belt_one_at_a_time_and_are_ready_at_quoted_time() {
     // The first pizza takes 31 s, or 30 s if the belt starts carrying it halfway through loading. Each additional pizza adds the time for
     // one transfer, plus the belt's minimum interval between pizzas.
     assert_eq!((quote.p50_ms / 1_000, (line.now - began_at) / 1_000, discards(&line)), (81, 80, vec![]));
-    assert_eq!(line.kitchen().incidents().count(), 0);
+    assert_eq!(line.count_questions(), 0);
 }
 
 #[test]

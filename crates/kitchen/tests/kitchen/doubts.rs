@@ -112,7 +112,7 @@ fn order_without_note_has_no_doubt() {
     let mut line = open_kitchen(Rules::NEWEST);
     place(&mut line, "", "");
     cook(&mut line);
-    assert_eq!((collect(&mut line, "o1"), line.kitchen().incidents().count()), (Reply::Done, 0));
+    assert_eq!((collect(&mut line, "o1"), line.count_questions()), (Reply::Done, 0));
 }
 
 #[test]

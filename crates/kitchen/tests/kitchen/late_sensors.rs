@@ -26,7 +26,7 @@ fn late_sensor_causes_no_question_failure_or_remake() {
         line.until("both orders are ready", |line| line.end_of("o2") == Some(OrderStatus::Ready));
         let failures: u64 = line.kitchen().devices().map(|device| device.failures_total).sum();
         let remakes = line.world.started.keys().filter(|attempt| attempt.task.pizza.generation > 0).count();
-        assert_eq!((line.kitchen().incidents().count(), failures, remakes), (0, 0, 0), "{device} {during:?}");
+        assert_eq!((line.count_questions(), failures, remakes), (0, 0, 0), "{device} {during:?}");
         line.assert_sound();
     }
 }
@@ -48,7 +48,7 @@ fn gripper_gets_no_new_pizza_before_its_sensor_shows_abandoned_one() {
         assert_eq!(opened, 1, "{}", line.tail(40));
         line.device("b1").faults.lags = false;
         line.until("the other order is ready", |line| line.end_of("o2") == Some(OrderStatus::Ready));
-        assert_eq!(line.kitchen().incidents().count(), 0);
+        assert_eq!(line.count_questions(), 0);
         line.assert_sound();
     }
 }

@@ -241,6 +241,12 @@ impl Line {
         applied.reply
     }
 
+    /// Counts all questions so far, except the all-clears, which every start of an arm needs.
+    pub fn count_questions(&self) -> usize {
+        let questions = self.kitchen().incidents().map(|incident| &incident.question);
+        questions.filter(|question| !matches!(question, brigade_kitchen::Question::AllClear { .. })).count()
+    }
+
     pub fn find_all_clear(&self) -> Option<u64> {
         let mut open = self.kitchen().incidents().filter(|incident| incident.answer.is_none());
         open.find(|incident| matches!(incident.question, brigade_kitchen::Question::AllClear { .. })).map(|it| it.id)

@@ -59,7 +59,7 @@ fn no_person_is_asked_if_robot_can_empty_oven() {
     let mut line = baking(1, 1, 1);
     line.outage(70_000);
     ends_ready(&mut line);
-    assert_eq!(line.kitchen().incidents().count(), 0);
+    assert_eq!(line.count_questions(), 0);
 }
 
 #[test]

@@ -90,7 +90,7 @@ fn late_order_that_keeps_moving_is_not_interrupted() {
     line.order("o1", &["plain"; 6]);
     ends_ready(&mut line);
     assert!(line.now > 120_000);
-    assert_eq!(line.kitchen().incidents().count(), 0);
+    assert_eq!(line.count_questions(), 0);
 }
 
 #[test]

@@ -33,5 +33,5 @@ fn referred_pizza_goes_to_a_person_and_keeps_its_photo_when_remade() {
 fn camera_that_only_watches_asks_no_one() {
     let mut line = doubt_first_pizza(false);
     line.until("the order is ready", |line| line.end_of("o") == Some(OrderStatus::Ready));
-    assert_eq!(line.kitchen().incidents().count(), 0);
+    assert_eq!(line.count_questions(), 0);
 }

@@ -44,7 +44,7 @@ fn robots_discard_pizza_of_any_device_that_restarts() {
         assert_eq!(count_started(&line, Job::Discard), 1, "{device}");
         assert!(!line.world.packed.contains(&first), "{device}");
         // A robot that restarts while it packs may have finished the box.
-        assert_eq!(line.kitchen().incidents().count(), usize::from(device == "a1"), "{device}");
+        assert_eq!(line.count_questions(), usize::from(device == "a1"), "{device}");
     }
 }
 
@@ -191,7 +191,7 @@ fn late_position_sensor_causes_no_question() {
     line.pass(2_000);
     report_clear(&mut line, "b1");
     await_ready(&mut line, "o1");
-    assert_eq!(line.kitchen().incidents().count(), 0);
+    assert_eq!(line.count_questions(), 0);
 }
 
 #[test]

@@ -311,7 +311,7 @@ fn oven_reboot_during_bake_has_robot_discard_pizza() {
     line.reboot("oven1", 1_000);
     line.pass(4_000);
     assert_eq!(discards(&line), [DiscardReason::BakeFailed]);
-    assert_eq!(ends_ready(line).kitchen().incidents().count(), 0);
+    assert_eq!(ends_ready(line).count_questions(), 0);
 }
 
 // 13

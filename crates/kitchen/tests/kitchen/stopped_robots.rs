@@ -130,7 +130,7 @@ fn only_unloader_recovers_from_restart_of_its_adapter_without_person() {
     line.pass(3_000);
     line.device(&robot).mode = Mode::Automatic;
     await_order(&mut line);
-    assert_eq!((count_homings(&line), line.kitchen().incidents().count()), (1, 0));
+    assert_eq!((count_homings(&line), line.count_questions()), (1, 0));
 }
 
 #[test]
@@ -157,7 +157,7 @@ fn robot_goes_home_only_after_hold_and_needs_no_question() {
     assert_eq!(count_homings(&line), 0);
     hold(&mut line, false);
     await_order(&mut line);
-    assert_eq!((count_homings(&line), line.kitchen().incidents().count()), (1, 0));
+    assert_eq!((count_homings(&line), line.count_questions()), (1, 0));
 }
 
 #[test]
@@ -168,7 +168,7 @@ fn hold_that_ends_in_time_needs_no_question() {
     line.pass(500);
     hold(&mut line, false);
     await_order(&mut line);
-    assert_eq!(line.kitchen().incidents().count(), 0);
+    assert_eq!(line.count_questions(), 0);
 }
 
 #[test]

@@ -92,11 +92,7 @@ fn failover_or_30_s_without_link_costs_no_question_and_no_pizza() {
             line.pass(30_000);
             end(&mut line);
             ends_ready(&mut line);
-            assert_eq!(
-                (discards(&line), line.kitchen().incidents().count()),
-                (vec![], 0),
-                "{name} after {after_ms} ms"
-            );
+            assert_eq!((discards(&line), line.count_questions()), (vec![], 0), "{name} after {after_ms} ms");
         }
     }
 }
@@ -120,7 +116,7 @@ fn camera_confirms_bake_of_silent_oven() {
     ends_ready(&mut line);
     let pizza = line.archived(&"o1".parse().unwrap()).unwrap().pizzas.remove(0);
     assert!(pizza.judgements.iter().any(|own| own.job == Job::InspectBake && own.verdict == Some(Verdict::Pass)));
-    assert_eq!((discards(&line), line.kitchen().incidents().count()), (vec![], 0));
+    assert_eq!((discards(&line), line.count_questions()), (vec![], 0));
 }
 
 #[test]
