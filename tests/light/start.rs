@@ -39,7 +39,7 @@ fn configuration_error_names_invalid_key() {
             good.text().replace("access = {", "access = { names = [\"https://k.example/\"],"),
             vec!["access.names", "scheme"],
         ),
-        (more("not toml ["), vec!["line 8, column"]),
+        (more("not toml ["), vec!["line 9, column"]),
         (good.text().replace("nodes = [", &twin), vec!["two nodes have the ID 1"]),
         (good.text().replace("node = 1\n", "node = 4\n"), vec!["node = 4 is not among the nodes"]),
         (good.text().replace("node = 1\n", ""), vec!["\"node\" is missing"]),

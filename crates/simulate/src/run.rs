@@ -133,7 +133,6 @@ impl<'a> Simulation<'a> {
             self.schedule_failure(number);
         }
         self.send_reports();
-        self.give_all_clear();
         for (n, arrival) in self.plan.arrivals.iter().enumerate() {
             self.schedule(arrival.at, Event::Order(n));
         }
@@ -290,14 +289,6 @@ impl<'a> Simulation<'a> {
         applied.reply
     }
 
-    /// Staff have started the arms before the first order arrives.
-    fn give_all_clear(&mut self) {
-        let first = self.kitchen.incidents().find(|it| matches!(it.question, Question::AllClear { .. }));
-        if let Some(incident) = first.map(|incident| incident.id) {
-            self.answer_incident(incident);
-        }
-    }
-
     fn schedule_deadline(&mut self) {
         let next = self.kitchen.next_deadline();
         if let Some(at) = next.filter(|at| self.deadline_at.is_none_or(|before| *at < before)) {
@@ -311,7 +302,12 @@ impl<'a> Simulation<'a> {
         let new: Vec<u64> = self.kitchen.incidents().rev().map(|i| i.id).take_while(|id| *id > asked).collect();
         for id in new {
             self.asked = self.asked.max(id);
-            self.schedule(self.now + self.plan.person_ms, Event::Answer(id));
+            // The person who starts an arm is there to give its all-clear.
+            if self.kitchen.incidents().any(|it| it.id == id && matches!(it.question, Question::AllClear { .. })) {
+                self.answer_incident(id);
+            } else {
+                self.schedule(self.now + self.plan.person_ms, Event::Answer(id));
+            }
         }
     }
 

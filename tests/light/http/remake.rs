@@ -33,8 +33,9 @@ pub fn facts(kind: DeviceKind) -> Facts {
 pub async fn announce_devices(node: &RaftNode) {
     let (epoch, _) = node.take_charge(1).await.unwrap();
     let propose = async |command| drop(node.propose(command, Some(epoch)).await.unwrap());
-    let settings = node.with_kitchen(|kitchen| kitchen.settings().clone());
-    let settings = brigade::kitchen::Settings { guarded_cell: true, ..settings };
+    let settings = node.with_kitchen(|kitchen| {
+        brigade::kitchen::Settings { guarded_cell: true, ..kitchen.settings().clone() }.under(kitchen.rules())
+    });
     propose(Command::Configure { settings }).await;
     for (id, kind) in [("b1", DeviceKind::BeforeOven), ("oven1", DeviceKind::Oven), ("a1", DeviceKind::AfterOven)] {
         let device: DeviceId = id.parse().unwrap();

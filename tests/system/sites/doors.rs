@@ -26,7 +26,7 @@ fn door_needs_known_oven_and_survives_client_that_does_not_know_it() {
 
 #[test]
 fn guarded_cell_survives_client_that_does_not_know_it() {
-    let kitchen = Kitchen::open();
+    let kitchen = Kitchen::open_with(|node| node.more = "settings.guarded_cell = false".to_owned());
     let released = kitchen.get(PATH).body;
     let put = |is_guarded: bool| {
         let mut settings = released.clone();

@@ -1,5 +1,6 @@
 //! Tests operational scenarios at a site, using real processes.
 
+mod all_clear;
 mod clusters;
 mod cold_oven;
 mod device_session;

@@ -58,7 +58,7 @@ fn incident_closes_once_every_device_obeying_rival_is_rebooted_or_retired() {
     line.until("the order is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
     assert_eq!(line.questions().len(), 1);
     line.direct("b2", Directive::Retire);
-    assert_eq!((line.questions().len(), line.kitchen().meta().incidents), (0, 1));
+    assert_eq!((line.questions().len(), line.count_questions()), (0, 1));
     line.assert_sound();
 }
 

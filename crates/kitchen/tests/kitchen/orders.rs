@@ -17,7 +17,7 @@ fn order_with_inspections_is_made_and_packed() {
     line.order("o1", &["seen", "seen", "strict"]);
     line.until("the order is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
     assert_eq!(line.world.packed.len(), 3);
-    assert!(!line.events.iter().any(|e| matches!(e, Event::IncidentRaised { .. } | Event::Unverified { .. })));
+    assert!(line.count_questions() == 0 && !line.events.iter().any(|e| matches!(e, Event::Unverified { .. })));
     assert_eq!(line.kitchen().meta().packed, 3);
     line.assert_sound();
 }
