@@ -4,11 +4,11 @@
 
 import { may } from "../access.js";
 import { tapOnce } from "../actions.js";
+import { confirm } from "../dialog.js";
 import { h } from "../dom.js";
 import { store } from "../store.js";
 import { t } from "../text.js";
 import { send } from "./form.js";
-import { changeSettings } from "./settings.js";
 
 /** @type {Record<string, string>} */
 const PLACES = {
@@ -22,19 +22,26 @@ const PLACES = {
   alerts: "setup/alerts",
   pizza: "counter",
 };
+const SETTINGS = "/v1/kitchen/settings";
 const HIDDEN = "checklist-hidden";
 
 /** @type {{ checklist?: Checklist, kitchen?: { demo_url?: string } }} */
 const data = /** @type {any} */ (store);
 
-/** @param {boolean} isGuarded */
+/**
+ * A wrong "yes" would end the all-clear, so each answer is confirmed.
+ * @param {boolean} isGuarded
+ */
 function drawGuardAnswer(isGuarded) {
   const label = t(isGuarded ? "checklist.guard.yes" : "checklist.guard.no");
-  const save = async () => {
-    await changeSettings({ guarded_cell: isGuarded, guard_declared: true });
-    data.checklist = await send("/v1/checklist");
+  const answer = async () => {
+    const body = { ...(await send(SETTINGS)), guarded_cell: isGuarded, guard_declared: true };
+    const after = async () => (data.checklist = await send("/v1/checklist"));
+    const note = isGuarded && t("checklist.guard.yes.note");
+    const choice = { label, note, path: SETTINGS, method: "PUT", body, unsigned: true, danger: isGuarded, after };
+    confirm(t("checklist.guard"), [choice], [t("checklist.guard.note")]);
   };
-  return h("button", { key: label, onclick: () => tapOnce(label, save) }, label);
+  return h("button", { key: label, onclick: () => tapOnce(label, answer) }, label);
 }
 
 /**

@@ -55,10 +55,9 @@ const readSettings = async () => ({
   changes: /** @type {Record<string, unknown>} */ ({}),
 });
 
-/** @param {Record<string, unknown>} changes */
-export const changeSettings = async changes => send(PATH, "PUT", { ...(await send(PATH)), ...changes });
-
-const form = new Form("settings.title", readSettings, ({ changes }) => changeSettings(changes));
+const form = new Form("settings.title", readSettings, async ({ changes }) =>
+  send(PATH, "PUT", { ...(await send(PATH)), ...changes }),
+);
 
 export const drawSettings = () =>
   form.draw(({ values, changes }) => {

@@ -12,7 +12,9 @@ pub(crate) fn run_phases(kitchen: &mut Kitchen, index: u64, entry: &Entry, archi
     let before = kitchen.clock;
     kitchen.scratch = Scratch::default();
     advance_time(kitchen, index, entry);
+    let held_requests = work::list_held_requests(kitchen);
     let reply = execute_command(kitchen, entry, archive);
+    work::withdraw_requests(kitchen, held_requests);
     follow_changes(kitchen, entry, archive);
     tidy_archive(kitchen, archive);
     settle(kitchen);

@@ -461,6 +461,8 @@ predicates! {
     awaits_all_clear: Self::ALL_CLEAR,
     /// A lock also ends the motions that have begun.
     holds_robots_for_locks: Self::STOPPING_LOCKS,
+    /// The end of a hold withdraws a request to empty an oven, instead of locking that oven.
+    returns_removals_to_robots: Self::STOPPING_LOCKS,
     /// The retention spares an order that has been assigned again, or opened again.
     spares_repeated_orders: Self(12),
     /// A printer's fault can be a label that waits to be taken, or one that is too short.

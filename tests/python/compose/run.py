@@ -181,6 +181,15 @@ def inject_faults(site):
         time.sleep(4)
 
 
+def declare_guard(site):
+    """Lets the simulated arms start now, and after each fault."""
+    site.any("/v1/kitchen/settings", site.any("/v1/kitchen/settings") | {"guarded_cell": True}, "PUT")
+    answer = {"decision": "resolved", "actor": "test", "reason": "clear"}
+    for question in site.any("/v1/incidents?open=true")["items"]:
+        if question["kind"] == "all_clear":
+            site.any(f"/v1/incidents/{question['id']}/decision", answer, "POST")
+
+
 def client_token(site):
     return docker("exec", site.ids["backend"], "brigade", "backend", "token", "--config", "/run/brigade/backend.toml", "--role", "client", "--name", "shop").stdout.strip()
 
@@ -221,7 +230,7 @@ def main(folder, *more):
             in_charge(site)
             for check in [check_access, check_sandbox, check_secrets, check_second_start]:
                 print(check(site), flush=True)
-            site.any("/v1/kitchen/settings", site.any("/v1/kitchen/settings") | {"guarded_cell": True}, "PUT")
+            declare_guard(site)
             with Customers(site, client_token(site)) as customers:
                 inject_faults(site)
                 wait_for(f"{ORDERS_MIN} orders", lambda: len(customers.accepted) >= ORDERS_MIN, 300)

@@ -75,4 +75,4 @@ def late_sensor_of_real_adapter_is_no_fault(network):
     for order in ("first", "second", "third"):
         kitchen.cook(box, order)
     kitchen.check_motions(network, 3)
-    assert call(box, "/v1/incidents")[1]["items"] == []
+    assert {it["kind"] for it in call(box, "/v1/incidents")[1]["items"]} <= {"all_clear"}

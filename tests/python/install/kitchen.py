@@ -113,6 +113,9 @@ def declare_guard(box):
     """Says that a fence keeps people out, so that the arms start by themselves."""
     (box.home / "settings.json").write_text(json.dumps(read(box, "settings show") | {"guarded_cell": True}))
     read(box, "settings put settings.json")
+    for question in read(box, "incidents list")["items"]:
+        if question["kind"] == "all_clear":
+            read(box, f"incidents decide {question['id']} resolved --reason clear")
 
 
 def confirm_arms(box):

@@ -5,7 +5,7 @@ import re
 
 import pytest
 from inspection import TABLET, inspect
-from pages import IS_LIVE, show, wait_for, wait_until
+from pages import IS_LIVE, show, submit_dialog, wait_for, wait_until
 from plain_kitchen import PlainKitchen
 from playwright.sync_api import expect
 
@@ -91,6 +91,7 @@ def test_new_arms_wait_for_one_tap_and_setup_asks_once_about_guard(start_plain, 
     show(page, "setup")
     step = page.locator(".first-steps [data-id=guard]:visible")
     step.get_by_role("button", name="No, people can reach").click()
+    submit_dialog(page)
     expect(step).to_contain_text("✓")
     expect(step.get_by_role("button")).to_have_count(0)
     assert "guarded_cell" not in kitchen.get("kitchen/settings")

@@ -76,6 +76,7 @@ struct Facts {
     stalled: Vec<Action>,
     /// True if the kitchen is out of order. In a layout, that can happen even though each step has a device.
     is_out_of_order: bool,
+    awaits_all_clear: bool,
     /// True if an oven is too cold for every recipe.
     is_preheating: bool,
     /// True if the menu has dishes, but no oven can bake any of them.
@@ -290,12 +291,15 @@ impl Facts {
             has_yielded: meta.cluster.has_yielded,
             are_devices_silent: kitchen.are_devices_silent() || replica.control.is_standstill(),
             unattended,
+            awaits_all_clear: all_clear.is_some(),
             stopping: kitchen.list_stopping_robots().map(ToString::to_string).collect(),
             vital_questions: [arm, describe_first(endangers_guest), all_clear].into_iter().flatten().collect(),
             is_out_of_order: kitchen.status().state == KitchenState::OutOfOrder,
             ovens_in_use: name(&|d| d.facts.can(Action::Bake) && d.lanes.values().any(|lane| !lane.is_free())),
             stalled: STAGES.into_iter().filter(|action| is_stalled(kitchen, *action)).collect(),
-            is_preheating: kitchen.devices().any(|device| device.preheating_since.is_some()),
+            is_preheating: kitchen
+                .devices()
+                .any(|device| device.preheating_since.is_some() && device.quarantine.is_none()),
             is_menu_unbakeable: kitchen.recipes().next().is_some()
                 && !kitchen.recipes().any(|r| kitchen.has_oven_for(r)),
             holds: meta.held_zones.contains("").then(|| kitchen.holds_on(&HoldTarget::Zone(String::new())).to_vec()),
@@ -433,6 +437,7 @@ impl Facts {
     /// Returns the reason why the kitchen can't cook, if there is one.
     fn describe_stall(&self) -> Option<Message> {
         Some(match self.stalled.first() {
+            Some(_) if self.awaits_all_clear && self.stalled != [Action::Bake] => Message::new("headline.no_all_clear"),
             Some(_) if self.stalled == STAGES => Message::new("headline.no_device"),
             Some(Action::Bake) if self.is_preheating => Message::new("headline.preheating"),
             Some(stage) => Message::new(&format!("headline.no_{}", stage.as_str())),

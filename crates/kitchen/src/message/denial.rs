@@ -100,7 +100,7 @@ pub(crate) enum Hint {
     NoteUnread,
     #[error("only a pending device can be adopted; use resume")]
     NotPending,
-    #[error("it is busy: drain it first")]
+    #[error("it is busy: drain it first, and wait until its work has ended")]
     Busy,
     #[error("draining would end its maintenance: resume it first")]
     InMaintenance,

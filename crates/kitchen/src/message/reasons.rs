@@ -175,4 +175,6 @@ pub(crate) enum Ending {
     TemperatureReported,
     #[error("no arm waits for it any more")]
     NoArmWaits,
+    #[error("the hold has ended, so a robot may do it")]
+    HoldEnded,
 }

@@ -28,10 +28,13 @@ pub(super) fn give_all_clear(kitchen: &mut Kitchen, robots: &[DeviceId]) {
 pub(crate) fn review_all_clear(kitchen: &mut Kitchen) {
     let is_asking = |question: &Question| matches!(question, Question::AllClear { .. });
     let open = kitchen.incidents.open().find(|it| is_asking(&it.question)).map(|it| (it.id, it.raised_at));
-    if open.is_none() && kitchen.devices.values().all(|device| !device.awaits_all_clear) {
+    // A new kitchen does not know yet whether its cell is guarded.
+    let is_bare = || !kitchen.is_configured() && kitchen.recipes.is_empty();
+    if open.is_none() && (kitchen.devices.values().all(|device| !device.awaits_all_clear) || is_bare()) {
         return;
     }
-    if kitchen.settings().guarded_cell {
+    // Once staff have been told that the arms wait, only their answer starts them, and no change of a setting.
+    if kitchen.settings().guarded_cell && open.is_none() {
         let arms = list_ids(kitchen, |device| device.awaits_all_clear && device.facts.kind.is_robot());
         give_all_clear(kitchen, &arms);
     }

@@ -125,7 +125,12 @@ fn idle(kitchen: &Kitchen, device: &Device) -> Explanation {
     }
     if !device.may_work(kitchen.epoch()) {
         let left = device.quarantine.and_then(|q| q.until).map(|at| at.saturating_sub(now));
-        return why("unavailable", format!("it is {} and gets no work", device.state_word()), left);
+        let cure = if device.quarantine.is_some() {
+            ", because it has failed too often. Check it, then release it"
+        } else {
+            ""
+        };
+        return why("unavailable", format!("it is {} and gets no work{cure}", device.state_word()), left);
     }
     let is_blocked = device.lanes.values().any(|lane| lane.blocked.is_some());
     if kitchen.locks.contains(&device.id) || (!kitchen.is_available(device) && is_blocked) {

@@ -42,7 +42,7 @@ pub(crate) use opening::{Start, build_start, instruct, open_attempt, watchdog_ms
 pub(crate) use outcome::{end_attempt, record_overtaken, request_cancel};
 pub(crate) use picks::begin_pick;
 pub(crate) use purpose::Purpose;
-pub(crate) use removals::{Removals, restart_removals, review_removals};
+pub(crate) use removals::{Removals, list_held_requests, restart_removals, review_removals, withdraw_requests};
 pub(crate) use rescues::{
     ask_about_rescue, give_up_rescue, is_taken_out, is_with_staff, note_baked_inside, pack_by_hand,
 };

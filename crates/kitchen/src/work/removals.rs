@@ -9,8 +9,8 @@ use crate::message::Ending;
 use crate::table::{Table, owns_rows};
 use crate::work::Purpose;
 use crate::{
-    Action, Device, Job, Kitchen, Life, Millis, Mode, Pizza, PizzaId, Place, Question, Standing, devices, people,
-    schedule,
+    Action, Condition, Device, Job, Kitchen, Life, Millis, Mode, Pizza, PizzaId, Place, Question, Standing, devices,
+    people, schedule,
 };
 
 /// Time after which a person is asked even though a robot seems able, for example because the robot never gets its gripper free.
@@ -125,7 +125,9 @@ fn ask_when_due(kitchen: &mut Kitchen, slot: Place, removal: Removal) {
         // A request for hands would lock the oven, although one tap lets a robot do the job.
         None if awaits_all_clear(kitchen, &slot) => return,
         None if is_robot_due(kitchen, &slot) => removal.since + ROBOT_WAIT_MS,
-        None if may_robot_return(kitchen, &slot) => removal.since + RESTART_WAIT_MS,
+        None if may_robot_return(kitchen, &slot) || is_robot_resuming(kitchen, &slot) => {
+            removal.since + RESTART_WAIT_MS
+        }
         None => 0,
     };
     if ask_at > kitchen.now() {
@@ -134,6 +136,15 @@ fn ask_when_due(kitchen: &mut Kitchen, slot: Place, removal: Removal) {
     let question = Question::RemoveFromOven { pizza: removal.pizza, place: slot.clone() };
     let incident = Some(people::raise_incident(kitchen, question, None));
     kitchen.removals.rows.insert(slot, Removal { incident, ..removal });
+}
+
+/// Returns true if a robot has yet to confirm the end of its hold.
+fn is_robot_resuming(kitchen: &Kitchen, slot: &Place) -> bool {
+    let is_resuming =
+        |robot: &Device| robot.condition == Condition::Held && robot.is_up() && !kitchen.is_held(&robot.id);
+    kitchen.rules().returns_removals_to_robots()
+        && is_open_deck(kitchen, slot)
+        && kitchen.devices.values().any(|robot| can_remove(robot, slot) && is_resuming(robot))
 }
 
 fn awaits_all_clear(kitchen: &Kitchen, slot: &Place) -> bool {
@@ -145,6 +156,28 @@ pub(crate) fn restart_removals(kitchen: &mut Kitchen) {
     let now = kitchen.now();
     for slot in Vec::from_iter(kitchen.removals.keys().cloned()) {
         kitchen.removals.rows.get_mut(&slot).expect("it was just listed").since = now;
+    }
+}
+
+/// Returns the open requests to empty an oven that is on hold. A claim in a guarded cell is never taken back, so it has none.
+pub(crate) fn list_held_requests(kitchen: &Kitchen) -> Vec<(Place, u64)> {
+    let applies = kitchen.rules().returns_removals_to_robots() && !kitchen.settings().guarded_cell;
+    let held = kitchen.removals.iter().filter(|(slot, _)| applies && schedule::is_on_hold(kitchen, &slot.device));
+    held.filter_map(|(slot, removal)| Some((slot.clone(), removal.incident?))).collect()
+}
+
+/// Withdraws those of these requests whose hold has ended. The person who resumes says that robots may return, so a lock would be needless.
+pub(crate) fn withdraw_requests(kitchen: &mut Kitchen, requests: Vec<(Place, u64)>) {
+    for (slot, incident) in requests {
+        let is_open = kitchen.incidents.get(&incident).is_some_and(|it| it.answer.is_none());
+        if is_open && is_open_deck(kitchen, &slot) {
+            people::close_incident(kitchen, incident, Ending::HoldEnded);
+            let since = kitchen.now();
+            if let Some(removal) = kitchen.removals.rows.get_mut(&slot) {
+                removal.since = since;
+                removal.incident = None;
+            }
+        }
     }
 }
 

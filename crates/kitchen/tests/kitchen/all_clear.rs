@@ -77,8 +77,10 @@ fn failover_and_guarded_cell_need_no_answer() {
     cook(&mut line, "o1");
     line.reboot("b1", 3_000);
     line.pass(1_000);
-    assert_eq!(list_waiting(&line), ["b1"]);
     line.configure(|settings| settings.guarded_cell = true);
+    line.pass(1_000);
+    assert_eq!(list_waiting(&line), ["b1"], "a setting must not start an arm");
+    line.give_all_clear();
     line.reboot("a1", 3_000);
     line.order("o2", &["plain"]);
     cook(&mut line, "o2");

@@ -116,6 +116,17 @@ fn burnt_pizza_in_held_oven_requires_manual_removal() {
 }
 
 #[test]
+fn resume_alone_lets_robot_remove_pizza_that_burnt_during_hold() {
+    let mut line = baking(1, 1, 1);
+    set_hold(&mut line, "ann", true);
+    line.pass(120_000);
+    assert!(!line.questions().is_empty());
+    set_hold(&mut line, "ann", false);
+    ends_ready(&mut line);
+    assert!(line.questions().is_empty());
+}
+
+#[test]
 fn hold_on_oven_cancels_load_that_has_not_started() {
     let mut line = Line::new(1, 2, 1, 0);
     line.order("o1", &["plain"]);

@@ -231,7 +231,10 @@ fn output_returns_after_nodes_freeze_until_pizzas_burn() {
         let mut shift = open_shift(&setups[seed as usize % setups.len()], seed, is_shown);
         let thaw_at = shift.sim.now + 120_000;
         shift.sim.nodes.iter_mut().for_each(|node| node.paused_until = thaw_at);
-        shift.pass(120_000);
+        shift.pass(119_000);
+        // A real node notices its own pause, and takes charge anew.
+        (0..shift.sim.nodes.len()).for_each(|node| shift.sim.end_tenure(node, "it has been frozen"));
+        shift.pass(1_000);
         let mut outcome = judge_recovery(shift, seed, Locks::Judged);
         if !outcome.seen.0.contains_key("kitchens that recovered fully") {
             outcome.failure.get_or_insert("a device or a place was lost".to_owned());

@@ -68,6 +68,7 @@ pub fn judge_questions(shift: &Shift, locked_before: Millis) -> Result<Loss, Str
             Question::ClearLane { place }
             | Question::SlotDisputed { place, .. }
             | Question::RemoveFromOven { place, .. } => loss.add(shift, place),
+            Question::NoTemperature { device } => drop(loss.devices.insert(device.clone())),
             _ => {}
         }
     }
@@ -89,6 +90,8 @@ fn needs_person(shift: &Shift, loss: &Loss, incident: &Incident, locked_before: 
         Question::ClearLane { place }
         | Question::SlotDisputed { place, .. }
         | Question::RemoveFromOven { place, .. } => is_lost(place) || is_beyond_robots(shift, loss, place),
+        // A simulated oven has a thermometer from its first cold spell until its next restart.
+        Question::NoTemperature { .. } => true,
         // These are about the floor, the counter or a guest, and stop no device.
         Question::PizzaFell { .. }
         | Question::RemoveFromCounter { .. }
