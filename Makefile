@@ -8,8 +8,6 @@ DEMO   ?=
 SEEDS  ?= 10000
 # The commit of release 0.6.0.
 LAST_RELEASE ?= 0643b370
-# The commit of release 0.2.0, whose kitchens the backend benchmark can imitate.
-RECORDED_RELEASE := 6a7ebbb5
 # The commit of release 0.3.0. `make long-month` starts from it, because its `init`, `join` and pairing made the oldest directories.
 MONTH_RELEASE := 1b92e07b
 # With --workspace, all suites use the same features, so switching between them rebuilds nothing.
@@ -90,8 +88,8 @@ test-views: deps ## Open every view of the web pages in Chromium, and work throu
 	$(BUILD_TESTED)
 	scripts/test-pages $(TARGET)/debug/brigade --quiet test_views.py test_shift.py test_counter.py test_allergy.py test_printer.py
 
-long-compatibility: deps ## Run the last release's examples and ctl against this release: LAST_RELEASE=commit
-	old=$$(scripts/build-release $(LAST_RELEASE)) && OLD_PROGRAM=$$old $(TEST) --test system ctl_of_last_release -- --ignored
+long-compatibility: deps ## Run the last release's examples against this release: LAST_RELEASE=commit
+	$(BUILD_TESTED)
 	scripts/test-last-release $(TARGET)/debug/brigade $(LAST_RELEASE)
 
 long-simulate: deps ## Simulate kitchens in virtual time: SEEDS=10000 FROM=0, or SEED=17 for a single run
@@ -155,7 +153,6 @@ long-pooler: deps ## Run two backend instances behind PgBouncer in transaction m
 long-recording: deps ## Check that the backend benchmark's kitchens behave like a real one; UPDATE_GOLDEN=1 records it again
 	$(BUILD_TESTED)
 	$(TEST) --bin brigade-bench -- --ignored --nocapture recording
-	old=$$(scripts/build-release $(RECORDED_RELEASE)) && BENCH_OLD_PROGRAM=$$old $(TEST) --bin brigade-bench -- --ignored --nocapture recording
 
 long-upgrade: deps ## Build the last release, and upgrade a cooking kitchen and its backend from it: LAST_RELEASE=commit
 	old=$$(scripts/build-release $(LAST_RELEASE)) && FLEET_OLD_PROGRAM=$$old $(TEST) --test system fleet::upgrade -- --ignored --nocapture

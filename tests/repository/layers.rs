@@ -131,38 +131,6 @@ fn assert_builds_without(package: &str, unwanted: &[&str]) {
     assert_eq!(found, None, "dependency of {package}");
 }
 
-/// The public items of these crates are frozen. A crate that is added must not join them by accident.
-const RELEASED_CRATES: &[&str] = &[
-    "adapter",
-    "api",
-    "backend",
-    "controller",
-    "device",
-    "device-sim",
-    "history",
-    "kitchen",
-    "menu",
-    "mqtt",
-    "net",
-    "planner",
-    "protocol",
-    "replica",
-    "report",
-    "simulate",
-    "types",
-    "web",
-];
-
-#[test]
-fn new_crates_say_that_they_are_internal() {
-    for (folder, _) in packages() {
-        if folder.strip_prefix("crates/").is_some_and(|name| !RELEASED_CRATES.contains(&name)) {
-            let text = fs::read_to_string(root().join(&folder).join("src/lib.rs")).expect("the crate is a library");
-            assert!(text.contains("This crate is internal"), "{folder}/src/lib.rs must say that it is internal");
-        }
-    }
-}
-
 /// Anything longer than a list of options and the start of a process belongs in a crate.
 #[test]
 fn program_has_one_file_for_each_process() {

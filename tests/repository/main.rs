@@ -4,4 +4,5 @@ mod cluster;
 mod docs;
 mod layers;
 mod monitoring;
+mod released_data;
 mod suites;

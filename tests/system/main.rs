@@ -9,6 +9,7 @@ mod human;
 mod input;
 mod install;
 mod members;
+mod newer_backup;
 mod power;
 mod releases;
 mod restore;

@@ -120,10 +120,6 @@ const KITCHEN_ONLY: &[Response] = &[
     ("RecipeView", convert::<recipe::RecipeView>),
     ("StatisticsView", convert::<status::StatisticsView>),
     ("TransferView", convert::<cluster::TransferView>),
-];
-
-/// Responses that release 0.2.0 does not have.
-const KITCHEN_NEWER: &[Response] = &[
     ("Checklist", convert::<checklist::Checklist>),
     ("DayReplay", convert::<replay::DayReplay>),
     ("KitchenReport", convert::<report::KitchenReport>),
@@ -156,7 +152,7 @@ fn read_samples(file: &str, responses: &[Response], content: Content) -> Vec<(Va
 }
 
 fn read_all_samples(content: Content) -> Vec<(Value, Value)> {
-    let kitchen = read_samples(KITCHEN, &[SHARED, KITCHEN_ONLY, KITCHEN_NEWER].concat(), content);
+    let kitchen = read_samples(KITCHEN, &[SHARED, KITCHEN_ONLY].concat(), content);
     [kitchen, read_samples(BACKEND, BACKEND_ONLY, content)].concat()
 }
 
@@ -280,11 +276,11 @@ fn kitchen_types_accept_backend_responses_of_shared_routes() {
     }
 }
 
-/// During an upgrade, the new `ctl` talks to old servers.
+/// During an upgrade, the new `ctl` talks to servers of the last release. The files are those of `LAST_RELEASE` in the Makefile.
 #[test]
 fn responses_of_last_release_are_accepted() {
     for content in [Content::Required, Content::Complete] {
-        read_samples("surface/0.2.0/kitchen.json.gz", &[SHARED, KITCHEN_ONLY].concat(), content);
-        read_samples("surface/0.2.0/backend.json.gz", BACKEND_ONLY, content);
+        read_samples("last_release/openapi.json.gz", &[SHARED, KITCHEN_ONLY].concat(), content);
+        read_samples("last_release/backend_openapi.json.gz", BACKEND_ONLY, content);
     }
 }

@@ -5,9 +5,7 @@
 //! replica. docs/develop/rules-versions.md describes when and how to create these files. They are never changed.
 
 mod coverage;
-mod ctl;
 mod directory;
-mod frozen;
 mod log;
 
 use brigade_testkit::process;

@@ -98,9 +98,6 @@ struct Args {
     /// Sizes of the chain for the `backend` benchmark
     #[arg(long, value_delimiter = ',', default_value = "10,1000", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     kitchens: Vec<u32>,
-    /// Let the kitchens of the backend benchmarks behave like those of release 0.2.0
-    #[arg(long)]
-    older_kitchens: bool,
     /// Dedicated PostgreSQL server on this machine, for the backend benchmarks [default: a SQLite file]
     #[arg(long, value_name = "URL")]
     database: Option<String>,

@@ -72,7 +72,7 @@ impl Chain {
         let store = Store::open(&Options { database: database.url.clone(), ..Options::default() }).await?;
         let shop = new_token(SHOP, Role::Client, "shop".to_owned());
         store.write(move |c| Box::pin(async move { store::add_token(c, &shop).await })).await?;
-        let under_way = Recording::read(false)?.span_ms() as f64 / 1_000.0 * ORDERS_PER_S;
+        let under_way = Recording::read()?.span_ms() as f64 / 1_000.0 * ORDERS_PER_S;
         for first in (0..kitchens).step_by(500) {
             store.write(move |c| Box::pin(register(c, first..kitchens.min(first + 500), under_way))).await?;
         }
@@ -90,11 +90,11 @@ impl Chain {
         })
     }
 
-    pub fn start_kitchens(&mut self, kitchens: u32, speed: u32, is_older: bool) -> Result<()> {
+    pub fn start_kitchens(&mut self, kitchens: u32, speed: u32) -> Result<()> {
         for (first, (_, address)) in self.instances.iter().enumerate() {
             let mut command = Command::new(std::env::current_exe()?);
             command.args(["kitchens", &address.to_string(), &first.to_string(), &self.instances.len().to_string()]);
-            command.args([kitchens.to_string(), speed.to_string(), is_older.to_string()]);
+            command.args([kitchens.to_string(), speed.to_string()]);
             self.loads.push(command.stdin(Stdio::piped()).stdout(Stdio::piped()).kill_on_drop(true).spawn()?);
         }
         Ok(())

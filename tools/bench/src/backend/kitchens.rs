@@ -34,8 +34,6 @@ pub struct Args {
     end: u32,
     /// Factor by which the recording is sped up.
     speed: u32,
-    #[arg(action = clap::ArgAction::Set)]
-    is_older: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
@@ -73,7 +71,7 @@ struct State {
 
 pub async fn run(args: Args) -> Result<()> {
     brigade::cli::backend::raise_open_files();
-    let shared = Arc::new(Shared { recording: Recording::read(args.is_older)?, args, counters: Mutex::default() });
+    let shared = Arc::new(Shared { recording: Recording::read()?, args, counters: Mutex::default() });
     for number in (shared.args.first..shared.args.end).step_by(shared.args.step) {
         let kitchen = Kitchen { shared: shared.clone(), number, state: Mutex::default(), has_order: Notify::new() };
         tokio::spawn(async move {
@@ -116,8 +114,8 @@ impl Kitchen {
     async fn report_idle(&self, connection: &mut Option<Connection>) {
         let (mut request, idle) = (self.new_request(), &self.shared.recording.idle);
         match &self.state.lock().catalogue {
-            Some(catalogue) if !self.shared.args.is_older => request.update = Some(Box::new(idle.to_update(catalogue))),
-            _ => request.report = Some(idle.clone()),
+            Some(catalogue) => request.update = Some(Box::new(idle.to_update(catalogue))),
+            None => request.report = Some(idle.clone()),
         }
         self.send(connection, request, 0).await;
     }
@@ -125,10 +123,9 @@ impl Kitchen {
     fn new_request(&self) -> ExchangeRequest {
         let (state, series) = (self.state.lock(), "bench".parse().expect("the ID is valid"));
         let held = state.orders.iter().filter(|(_, is_held)| **is_held).map(|(held, _)| held.clone()).collect();
-        let revision = u8::from(!self.shared.args.is_older);
         ExchangeRequest {
             held,
-            revision,
+            revision: 1,
             ..ExchangeRequest::new(series, brigade_net::clock::boottime_ms(), state.acknowledged + 1)
         }
     }
@@ -180,7 +177,7 @@ impl Kitchen {
                 Ok(Ok(Ok(answer))) => return self.follow(&request, answer),
                 Ok(Ok(Err(asked_s))) => {
                     self.shared.counters.lock().refused += 1;
-                    if self.shared.args.is_older { 0 } else { asked_s }
+                    asked_s
                 }
                 Ok(Err(_)) | Err(_) => {
                     *connection = None;

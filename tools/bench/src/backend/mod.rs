@@ -67,7 +67,7 @@ pub async fn measure(args: &Args) -> Result<Figures> {
 async fn measure_size(args: &Args, kitchens: u32) -> Result<Size> {
     let mut chain = Chain::open(args.database.as_deref(), kitchens).await?;
     let insert_cpu_ms = chain.database.measure_insert_ms()?;
-    chain.start_kitchens(kitchens, 1, args.older_kitchens)?;
+    chain.start_kitchens(kitchens, 1)?;
     for started in (0..kitchens).step_by(STARTS_PER_S as usize) {
         chain.offer(started.max(1), f64::from(started) * ORDERS_PER_S, Duration::from_secs(1)).await.detach_all();
     }

@@ -45,7 +45,7 @@ pub async fn measure(args: &Args) -> Result<Figures> {
 
 async fn start_chain(args: &Args) -> Result<Chain> {
     let mut chain = Chain::open(args.database.as_deref(), KITCHENS).await?;
-    chain.start_kitchens(KITCHENS, SPEED, args.older_kitchens)?;
+    chain.start_kitchens(KITCHENS, SPEED)?;
     tokio::time::sleep(Duration::from_secs(1) * KITCHENS / STARTS_PER_S).await;
     Ok(chain)
 }

@@ -1,6 +1,6 @@
 //! The requests of a real kitchen for one order of two pizzas, recorded at real speed. The benchmark's kitchens replay them.
 //!
-//! `make long-recording` compares each recording with its real kitchen.
+//! `make long-recording` compares the recording with a real kitchen.
 
 use anyhow::Result;
 use flate2::read::GzDecoder;
@@ -12,7 +12,6 @@ use brigade_protocol::exchange::{ExchangeRequest, Report};
 mod tests;
 
 const CURRENT: &[u8] = include_bytes!("../../recordings/current.json.gz");
-const OLDER: &[u8] = include_bytes!("../../recordings/0.2.0.json.gz");
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Recording {
@@ -25,8 +24,8 @@ pub(super) struct Recording {
 }
 
 impl Recording {
-    pub fn read(is_older: bool) -> Result<Self> {
-        Ok(serde_json::from_reader(GzDecoder::new(if is_older { OLDER } else { CURRENT }))?)
+    pub fn read() -> Result<Self> {
+        Ok(serde_json::from_reader(GzDecoder::new(CURRENT))?)
     }
 
     pub fn span_ms(&self) -> u64 {

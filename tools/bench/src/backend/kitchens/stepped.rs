@@ -28,8 +28,8 @@ impl SteppedKitchen {
     }
 
     pub async fn connect(backend: SocketAddr) -> Result<Self> {
-        let args = Args { backend, first: 0, step: 1, end: 1, speed: 1, is_older: false };
-        let shared = Arc::new(Shared { args, recording: Recording::read(false)?, counters: Default::default() });
+        let args = Args { backend, first: 0, step: 1, end: 1, speed: 1 };
+        let shared = Arc::new(Shared { args, recording: Recording::read()?, counters: Default::default() });
         let kitchen = Kitchen { shared, number: 0, state: Default::default(), has_order: Default::default() };
         let mut connection = None;
         kitchen.report_idle(&mut connection).await;

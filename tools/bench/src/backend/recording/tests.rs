@@ -1,6 +1,5 @@
 //! Records a real kitchen with three controllers, a broker and simulated devices, and compares it with the stored recording.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -100,23 +99,19 @@ fn summarize(recording: &Recording) -> [(&'static str, usize); 6] {
     ]
 }
 
-/// BENCH_OLD_PROGRAM selects the program and the recording of release 0.2.0.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "takes five minutes; `make long-recording` runs it"]
 async fn recording_matches_real_kitchen() {
-    let older = std::env::var_os("BENCH_OLD_PROGRAM").map(PathBuf::from);
-    let current = || std::env::current_exe().unwrap().ancestors().nth(2).unwrap().join("brigade");
-    processes::use_program(older.clone().unwrap_or_else(current));
+    processes::use_program(std::env::current_exe().unwrap().ancestors().nth(2).unwrap().join("brigade"));
     let real = record().await;
     println!("{:?} in {} s", summarize(&real), real.span_ms() / 1_000);
     real.pushes.iter().flat_map(|(_, request)| &request.outcomes).for_each(|outcome| println!("{outcome:?}"));
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
-        let name = if older.is_some() { "0.2.0" } else { "current" };
-        let file = std::fs::File::create(format!("{}/recordings/{name}.json.gz", env!("CARGO_MANIFEST_DIR"))).unwrap();
+        let file = std::fs::File::create(format!("{}/recordings/current.json.gz", env!("CARGO_MANIFEST_DIR"))).unwrap();
         return serde_json::to_writer(flate2::write::GzEncoder::new(file, flate2::Compression::best()), &real).unwrap();
     }
     for ((what, real), (_, recorded)) in
-        summarize(&real).into_iter().zip(summarize(&Recording::read(older.is_some()).unwrap()))
+        summarize(&real).into_iter().zip(summarize(&Recording::read().unwrap()))
     {
         assert!(
             real.abs_diff(recorded) <= 2 + recorded / 4,
