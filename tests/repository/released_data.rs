@@ -31,6 +31,7 @@ const PINNED: &[(&str, &str)] = &[
     ("schemas/9", "040658abc8cfce8a"),
     ("schemas/10", "22b5cf2100d8c1b9"),
     ("schemas/11", "0c44ba26b3397b1a"),
+    ("schemas/12", "9fda05f764c896ca"),
 ];
 
 /// Returns a hash of the names and contents of a folder's files.

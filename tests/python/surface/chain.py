@@ -27,5 +27,5 @@ def fill_chain_tables(backend: Api, client_token: str, schema: int) -> list[str]
 def list_unused_tables(database: str, schema: int) -> set[str]:
     """Returns the tables that the backend never writes to. Only instances that share a server exchange bulletins."""
     unused = {"bulletins"} if database == "sqlite" else set()
-    # From schema 8 on, log lines are stored in batches, unless an older instance shares the database.
+    # From schema 8 on, log lines are stored in batches.
     return unused | {"logs"} if schema >= 8 else unused

@@ -19,7 +19,7 @@ from pathlib import Path
 from chain import fill_chain_tables, list_unused_tables
 from servers import Site, cook, wait_for
 
-FROZEN = Path(__file__).resolve().parents[2] / "golden/schemas"
+RECORDED = Path(__file__).resolve().parents[2] / "golden/schemas"
 NOTE = 'Jürgen\'s "usual"; 半分 -- no onions'
 ORDERS = ["ready", "by-operator", "cancelled", "open"]
 
@@ -70,13 +70,18 @@ def leave_open_orders(backend, kitchen, token, schema):
 
 def escalate(backend, schema):
     """Reports a failing robot and a past day in the name of a third kitchen, with the documented sample request."""
-    request = json.loads((FROZEN.parent / "backend_exchange.json").read_text())["request"]
+    request = json.loads((RECORDED.parent / "backend_exchange.json").read_text())["request"]
     outcomes = [outcome | {"number": 1} for outcome in request["outcomes"] if outcome["news"] == "escalation"]
     token = backend.call("PUT", "/v1/kitchens/k3", {})["token"]
-    request |= {"first": 1, "held": [], "outcomes": outcomes}
+    request |= {"first": 1, "held": [], "outcomes": outcomes, "allergies": []}
+    if schema >= 12:
+        request["report"]["rules"] = 11
+        request["health"] = {"finishable_rules": 12}
     if schema >= 11:
         request["days"] = {"20800": {"packed": 212, "wasted": 3, "kept": 90, "broken": 4, "sales": {"EUR": 190_800}}}
     backend.call("POST", "/v1/kitchens/k3/exchange?wait_ms=0", request, token)
+    if schema >= 12:
+        backend.call("POST", "/v1/kitchen-upgrades/finish", {"kitchen": "k3"})
 
 
 def record_sqlite(site, schema):
@@ -103,7 +108,7 @@ def record_postgres(site, schema):
 
 
 def main(program, schema):
-    folder = FROZEN / schema
+    folder = RECORDED / schema
     if folder.exists():
         sys.exit(f"{folder} exists. The database of a release never changes.")
     files = {}
