@@ -150,10 +150,10 @@ impl Feed {
         self.fresh_starts.load(Relaxed)
     }
 
-    /// An old anchor may simply have been deleted, but this release deletes it only once it has a successor.
+    /// An old anchor may simply have been deleted, but only once it has a successor.
     async fn recover_from_lost_anchor(&self, is_young: bool, has_successor: bool) -> Result<(), Error> {
         let wall = self.core.now().wall;
-        if is_young || !(has_successor || self.core.may_have_older_peers()) {
+        if is_young || !has_successor {
             // `brigade backend restore`, or another instance, may have just begun the recovery.
             let unless_since = Some(wall.saturating_sub(3_000));
             self.core

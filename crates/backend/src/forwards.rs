@@ -3,7 +3,7 @@
 use brigade_api::backend::kitchen::KitchenChanges;
 use brigade_api::backend::overview::ComparedPage;
 use brigade_protocol::Id;
-use brigade_protocol::envelope::{AnswerEnvelope, RequestEnvelope};
+use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
 use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
 
 use crate::kitchens::overview::OverviewQuery;
@@ -86,23 +86,13 @@ impl Backend {
         self.housekeeping.prune().await
     }
 
-    /// Performs one exchange: takes in the request and returns the response. The kitchen gets no orders with an allergy.
+    /// Performs one exchange: takes in the request and returns the response.
     pub async fn exchange(
         &self,
         kitchen: &Id,
         request: &ExchangeRequest,
         waiting: Waiting,
     ) -> Result<ExchangeAnswer, ExchangeError> {
-        Ok(self.exchange_envelopes(kitchen, &RequestEnvelope::new(request.clone(), None), waiting).await?.message)
-    }
-
-    /// Like `exchange`, with the allergies of the orders.
-    pub async fn exchange_envelopes(
-        &self,
-        kitchen: &Id,
-        request: &RequestEnvelope,
-        waiting: Waiting,
-    ) -> Result<AnswerEnvelope, ExchangeError> {
         self.exchange.exchange(kitchen, request, waiting).await
     }
 

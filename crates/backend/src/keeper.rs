@@ -53,7 +53,7 @@ impl Keeper {
         loop {
             self.core.note_pulse("keeper");
             let interval = SCAN_PER_KITCHEN * self.kitchens.directory().count() as u32;
-            let done = if scanned_at.elapsed() >= interval || self.core.stores_every_exchange() {
+            let done = if scanned_at.elapsed() >= interval || self.core.options().serverless {
                 scanned_at = Instant::now();
                 self.round().await
             } else {

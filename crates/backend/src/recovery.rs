@@ -10,8 +10,6 @@ use crate::store::{self, ActiveOrders, Error, Hold, OrderRow};
 
 /// For this long after a loss, kitchens are believed without a receipt: one day.
 pub(crate) const RECOVERY_MS: u64 = 86_400_000;
-/// For this long after a migration, instances of the previous release may still be running: one hour.
-const UPGRADE_MS: u64 = 3_600_000;
 /// If no kitchen has made contact for this long when an instance starts, the database may have been restored in the meantime.
 const UNATTENDED_MS: u64 = 10_000;
 /// Starts are then held for at most this long. A kitchen tries to reconnect every five seconds.
@@ -32,21 +30,6 @@ impl Core {
         let mut state = self.state.lock();
         state.recovered_wall = state.recovered_wall.max(orders.recovered_wall);
         orders.rows
-    }
-
-    /// Returns true if the database must know of every exchange: either this instance may vanish, or other instances read no bulletins.
-    pub(crate) fn stores_every_exchange(&self) -> bool {
-        self.options().serverless || self.may_have_older_peers()
-    }
-
-    /// Returns true if an instance from before release 0.4.0 may share the database.
-    pub(crate) fn is_upgrading(&self) -> bool {
-        self.options().is_postgres() && self.now().wall < self.state.lock().last_upgraded_wall + UPGRADE_MS
-    }
-
-    /// Returns true if an instance from before release 0.3.0 may share the database.
-    pub(crate) fn may_have_older_peers(&self) -> bool {
-        self.options().is_postgres() && self.now().wall < self.state.lock().upgraded_wall + UPGRADE_MS
     }
 
     pub(crate) fn is_on_hold(&self, hold: Hold) -> bool {

@@ -36,7 +36,7 @@ impl TokenCache {
 
     pub async fn find(&self, core: &Core, hash: &str, is_feed_current: bool) -> Result<Option<TokenRow>, Error> {
         let (cache, now_ms) = (&self.0, core.now().ms);
-        if core.stores_every_exchange() || !is_feed_current {
+        if core.options().serverless || !is_feed_current {
             return Box::pin(core.store().token(hash)).await;
         }
         if let Some((token, _)) = cache.lock().tokens.get(hash).filter(|(_, until_ms)| now_ms < *until_ms) {

@@ -28,6 +28,8 @@ pub struct Rules(pub u32);
 impl Rules {
     /// Rules version of the first release.
     pub const FIRST: Self = Self(1);
+    /// The version of the previous release.
+    pub const OLDEST: Self = Self(11);
     /// Old orders and food-safety records can be deleted from the archive (`retention`).
     pub const RETENTION: Self = Self(2);
     /// Food is discarded if its safety is in doubt. This version also adds task times measured by devices, a limit on baking times,

@@ -16,11 +16,14 @@ use utoipa::ToSchema;
 
 use brigade_types::Ticket;
 pub use brigade_types::booking::Booking;
+use brigade_types::figures::DayFigures;
 use brigade_types::hours::Hours;
 use brigade_types::ticket::OrderDetails;
 use brigade_types::{Item, Millis};
 
 use super::Id;
+use super::guests::{OrderAllergy, OrderHandover};
+use super::health::KitchenHealth;
 use super::offer::{Offer, Stock};
 use super::overview::Overview;
 use super::recall::{Recall, RecallPage};
@@ -30,7 +33,7 @@ use super::report_update::ReportUpdate;
 pub const EXCHANGE_VERSION: u8 = 1;
 
 /// The `revision` of a kitchen that answers a `recall` and obeys `poll_after_ms`.
-pub const EXCHANGE_REVISION: u8 = 1;
+const EXCHANGE_REVISION: u8 = 1;
 
 /// Maximum number of outcomes in one request. The same limit applies to log lines. Any remainder is sent in the next request.
 pub const EXCHANGE_ITEMS_MAX: usize = 500;
@@ -67,7 +70,7 @@ pub struct ExchangeRequest {
     /// Why the kitchen rejected part of the configuration. Absent if it accepted everything.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub configuration_refused: Option<String>,
-    /// 1 if the kitchen answers a `recall` and obeys `poll_after_ms`. Omitted by releases before 0.3.0.
+    /// Always 1: the kitchen answers a `recall` and obeys `poll_after_ms`.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub revision: u8,
     /// Takes the place of `report`, once an answer has named a `catalogue`.
@@ -76,7 +79,29 @@ pub struct ExchangeRequest {
     /// The orders that the last answer's `recall` asked for.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recalled: Option<RecallPage>,
+    /// The allergies of the orders in `held`, `recalled` and the outcomes with a `change`. A request without this list is refused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub allergies: Option<Vec<OrderAllergy>>,
+    /// The time on the kitchen's clocks, in milliseconds since 1970.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wall: Option<u64>,
+    /// The figures of the latest business days before the one in `report.statistics`, by days since 1970. Sent with a full `report`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<BTreeMap<String, DayFigures>>)]
+    pub days: Option<PastDays>,
+    /// The kitchen's lasting problems and its nodes. Sent with each `report` or `update`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub health: Option<KitchenHealth>,
+    /// The destinations of the orders in `recalled`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub handovers: Option<Vec<OrderHandover>>,
+    /// Orders whose guests the kitchen has erased on request. The backend erases them too, and stops asking for that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub erased: Option<Vec<Id>>,
 }
+
+/// Figures by business day, in days since 1970.
+pub type PastDays = BTreeMap<u64, DayFigures>;
 
 fn is_zero(number: &u8) -> bool {
     *number == 0
@@ -96,9 +121,15 @@ impl ExchangeRequest {
             logs: Vec::new(),
             configuration: 0,
             configuration_refused: None,
-            revision: 0,
+            revision: EXCHANGE_REVISION,
             update: None,
             recalled: None,
+            allergies: Some(Vec::new()),
+            wall: None,
+            days: None,
+            health: None,
+            handovers: None,
+            erased: None,
         }
     }
 }
@@ -142,7 +173,7 @@ pub enum News {
         /// Present if the order's items changed or a requested change was refused. In that case, `status` is the same as before.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         change: Option<ItemReport>,
-        /// The kitchen's short number for the order. Omitted before rules version 8.
+        /// The kitchen's short number for the order.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         daily_number: Option<u32>,
         /// True if the order was ready, and is in progress again because staff have rejected a pizza.
@@ -228,7 +259,7 @@ pub struct Report {
     /// For each recipe, the estimated time until a newly ordered pizza would be ready. Recipes that are not listed can't currently be
     /// ordered from this kitchen.
     pub quotes: BTreeMap<Id, QuoteMs>,
-    /// Options, allergens and availability of each recipe. Omitted before rules version 6.
+    /// Options, allergens and availability of each recipe.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub menu: BTreeMap<Id, Offer>,
     /// Progress of the oldest backend orders, by order ID. For display only.
@@ -236,7 +267,7 @@ pub struct Report {
     pub forecasts: BTreeMap<Id, OrderForecast>,
     /// Number of unresolved incidents.
     pub open_incidents: u64,
-    /// Local orders placed for a later time. Omitted if the kitchen's rules version predates scheduled orders and order changes.
+    /// Local orders placed for a later time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bookings: Option<Vec<Booking>>,
     /// Number of outcomes that the backend has not acknowledged.
@@ -247,7 +278,7 @@ pub struct Report {
     pub in_charge: Option<u64>,
     /// Version of the kitchen's software.
     pub version: String,
-    /// Rules version that the kitchen uses. Omitted by releases before 0.3.0.
+    /// Rules version that the kitchen uses. The main backend refuses a version that is older than that of the previous release.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rules: Option<u32>,
     /// Throughput of all installed devices, whether they are on or off, in thousandths of a pizza per hour. Orders for later are booked
@@ -367,6 +398,21 @@ pub struct ExchangeAnswer {
     /// Time to wait before asking for instructions again, in milliseconds. Sent by a backend that holds no long polls.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub poll_after_ms: Option<u64>,
+    /// The allergies of the orders in `assignments` and `changes`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub allergies: Vec<OrderAllergy>,
+    /// Head office's order to finish the upgrade to this rules version. It is repeated until the kitchen reports that version.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ordered_rules: Option<u32>,
+    /// The destinations of the orders in `assignments`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub handovers: Option<Vec<OrderHandover>>,
+    /// Orders whose guests the kitchen must erase. Each is repeated until a request lists it in `erased`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub erasures: Option<Vec<Id>>,
+    /// Days for which a closed order keeps its guest. Omitted if the backend sets no limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guests_keep_days: Option<u64>,
 }
 
 /// An order assigned to a kitchen.
@@ -417,7 +463,7 @@ pub struct ItemChange {
     /// Precondition: the order's current items must match one of these lists. If no lists are given, the change is unconditional.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub previous: Vec<Vec<Item>>,
-    /// The new note, labels and time. Sent only to kitchens with rules version 8 or later.
+    /// The new note, labels and time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub details: Option<OrderDetails>,
 }
@@ -432,7 +478,7 @@ pub struct ItemReport {
     /// Reason for refusing the most recently answered request, if it was refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refusal: Option<String>,
-    /// The current note, labels and time. Omitted before rules version 8.
+    /// The current note, labels and time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub details: Option<Box<OrderDetails>>,
 }

@@ -11,7 +11,6 @@ pub const PROBLEMS_MAX: usize = 64;
 /// The problems, the nodes and the newest copy of a kitchen.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct KitchenHealth {
     /// The problems, most urgent first; at most 64. Null if they are unknown.
     pub problems: Option<Vec<KitchenProblem>>,
@@ -26,7 +25,6 @@ pub struct KitchenHealth {
 /// One thing that is wrong. Its cause and its subject identify it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct KitchenProblem {
     /// Such as `node`, `device`, `question.refill` or `upkeep.copy_fails`. A later release can add causes.
     pub cause: String,
@@ -43,7 +41,6 @@ pub struct KitchenProblem {
 /// A node, as the reporting node sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct NodeHealth {
     pub node: u64,
     /// `leader`, `follower`, `witness`, `maintenance` or `down`.

@@ -181,7 +181,8 @@ def register(url):
     token = ask("PUT", "/v1/kitchens/k1", TOKEN, {"name": "Mitte"})["token"]
     with open(f"{HERE}/../../golden/backend_exchange.json", encoding="utf-8") as file:
         told = json.load(file)["request"]
-    ask("POST", "/v1/kitchens/k1/exchange", token, {**told, "held": [], "outcomes": [], "first": 1})
+    told["report"]["rules"] = 11
+    ask("POST", "/v1/kitchens/k1/exchange", token, {**told, "allergies": [], "held": [], "outcomes": [], "first": 1})
 
 
 def main():

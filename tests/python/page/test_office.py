@@ -65,7 +65,7 @@ def add_kitchen(chain, number, report):
         chain.call(
             "POST",
             f"/v1/kitchens/k{number}/exchange",
-            {"v": 1, "series": "s", "as_of": 1, "first": 1, "report": sent},
+            {"v": 1, "series": "s", "as_of": 1, "first": 1, "allergies": [], "report": sent},
             token,
         )
 
@@ -108,7 +108,7 @@ def test_problems_and_nodes_of_a_kitchen_are_shown(chain, office):
     summary, cure = ({"key": "later", "values": {}, "text": text} for text in (HOSTILE_NAME, "Mend it."))
     problem = {"cause": "x", "level": "upkeep", "since": "2027-01-03T10:00:00Z", "summary": summary, "cure": cure}
     health = {"problems": [problem], "nodes": [{"node": 2, "state": "down", "version": "0.6.1"}]}
-    request = {"v": 1, "series": "s", "as_of": 1, "first": 1, "report": report, "health": health}
+    request = {"v": 1, "series": "s", "as_of": 1, "first": 1, "allergies": [], "report": report, "health": health}
     chain.call("POST", "/v1/kitchens/sick/exchange", request, token)
     show(office, "kitchen/sick")
     for text in (f"{HOSTILE_NAME}Mend it.", "2Down0.6.1", "No backup has been copied"):

@@ -6,16 +6,16 @@ use std::collections::BTreeMap;
 
 use brigade_protocol::Id;
 use brigade_protocol::allergens::Allergy;
-use brigade_protocol::envelope::{AnswerEnvelope, OrderAllergy, RequestEnvelope};
 use brigade_protocol::exchange::{
     Assignment, ExchangeAnswer, ExchangeRequest, Held, ItemReport, LogLine, News, Outcome, Progress, QuoteMs, Report,
     UpOf,
 };
+use brigade_protocol::guests::OrderAllergy;
 use brigade_protocol::recall::{Recall, RecallPage, RecalledOrder};
 use brigade_types::ticket::OrderDetails;
 
-/// The first rules version that keeps allergies.
-const ALLERGY_RULES: u32 = 10;
+/// The rules version of the previous release, which is the oldest that a backend accepts.
+const RULES: u32 = 11;
 
 pub fn id(text: &str) -> Id {
     text.parse().unwrap()
@@ -39,8 +39,6 @@ pub struct FakeKitchen {
     /// Orders that the backend revoked.
     pub revoked: Vec<Held>,
     pub lease_until: u64,
-    /// 0, like a kitchen of release 0.2.0, unless the test wants a kitchen that answers recalls.
-    pub revision: u8,
     /// Every order that the kitchen has ever accepted.
     pub orders: BTreeMap<Id, RecalledOrder>,
     /// The allergies of `orders`.
@@ -66,6 +64,8 @@ impl FakeKitchen {
             limit_milli_per_hour: Some(60_000),
             rate_milli_per_hour: Some(30_000),
             quotes: [(id("margherita"), quote), (id("funghi"), quote)].into(),
+            bookings: Some(Vec::new()),
+            rules: Some(RULES),
             ..Report::default()
         };
         Self {
@@ -82,7 +82,6 @@ impl FakeKitchen {
             started: Vec::new(),
             revoked: Vec::new(),
             lease_until: 0,
-            revision: 0,
             orders: BTreeMap::new(),
             allergies: BTreeMap::new(),
             recall: None,
@@ -97,7 +96,7 @@ impl FakeKitchen {
             report: Some(self.report.clone()),
             logs: self.logs.clone(),
             configuration: self.configuration,
-            revision: self.revision,
+            allergies: Some(self.list_allergies()),
             recalled: self.recall.map(|recall| RecallPage {
                 recall,
                 orders: self.orders.values().cloned().collect(),
@@ -107,27 +106,19 @@ impl FakeKitchen {
         }
     }
 
-    /// Adds the allergies to a request, if the rules version in the kitchen's report keeps them.
-    pub fn wrap_request(&self, request: ExchangeRequest) -> RequestEnvelope {
+    /// Returns the allergies of the orders that a request names.
+    fn list_allergies(&self) -> Vec<OrderAllergy> {
         let describe = |(order, allergy): (&Id, &Allergy)| {
             let changes = |outcome: &Outcome| matches!(&outcome.news, News::Order { order: id, change: Some(_), .. } if id == order);
-            let is_named =
-                self.held.contains_key(order) || request.recalled.is_some() || request.outcomes.iter().any(changes);
+            let is_named = self.held.contains_key(order) || self.recall.is_some() || self.feed.iter().any(changes);
             let held = Held { order: order.clone(), assignment: self.orders.get(order)?.assignment };
             is_named.then(|| (held, allergy.clone()))
         };
-        let allergies = OrderAllergy::collect(self.allergies.iter().filter_map(describe));
-        RequestEnvelope::new(request, (self.report.rules >= Some(ALLERGY_RULES)).then_some(allergies))
-    }
-
-    /// Like `receive`, and keeps the allergies of new orders.
-    pub fn receive_envelope(&mut self, answer: &AnswerEnvelope) {
-        self.receive(answer);
-        answer.assignments.iter().for_each(|new| self.take_allergy(answer, &new.order, new.assignment));
+        OrderAllergy::collect(self.allergies.iter().filter_map(describe))
     }
 
     /// Answers the response's changes. With a `refusal`, only their allergies take effect.
-    pub fn answer_changes(&mut self, answer: &AnswerEnvelope, refusal: Option<&str>) {
+    pub fn answer_changes(&mut self, answer: &ExchangeAnswer, refusal: Option<&str>) {
         for change in &answer.changes {
             let Some(known) = self.orders.get_mut(&change.order).filter(|known| known.answered < change.number) else {
                 continue;
@@ -158,7 +149,7 @@ impl FakeKitchen {
         });
     }
 
-    fn take_allergy(&mut self, answer: &AnswerEnvelope, order: &Id, assignment: u64) {
+    fn take_allergy(&mut self, answer: &ExchangeAnswer, order: &Id, assignment: u64) {
         self.allergies.entry(order.clone()).or_default().merge(&OrderAllergy::find(
             &answer.allergies,
             order,
@@ -191,6 +182,7 @@ impl FakeKitchen {
                 self.report_progress(&new.order.clone(), Progress::Accepted);
             }
         }
+        answer.assignments.iter().for_each(|new| self.take_allergy(answer, &new.order, new.assignment));
         if let Some(configuration) = &answer.configuration {
             self.configuration = configuration.version;
         }

@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 use brigade_protocol::Id;
 use brigade_protocol::health::KitchenHealth;
 
-/// A kitchen's last report of its lasting problems. A kitchen before release 0.6.0 reports neither problems nor nodes.
+/// A kitchen's last report of its lasting problems.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct KitchenHealthView {

@@ -10,7 +10,7 @@ use crate::access::Caller;
 use crate::store::{Holder, Role};
 use crate::{Backend, Waiting};
 use brigade_protocol as protocol;
-use brigade_protocol::envelope::{AnswerEnvelope, RequestEnvelope};
+use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
 use brigade_web::StayConnected;
 
 use super::extract::{Id, Json, Query, forbidden};
@@ -34,8 +34,8 @@ pub struct ExchangeQuery {
     operation_id = "exchange",
     tag = "kitchens",
     params(("id" = protocol::Id, Path, description = "Kitchen ID."), ExchangeQuery),
-    request_body = RequestEnvelope,
-    responses((status = 200, body = AnswerEnvelope, description = "The backend's answer. See docs/orders/exchange.md.")),
+    request_body = ExchangeRequest,
+    responses((status = 200, body = ExchangeAnswer, description = "The backend's answer. See docs/orders/exchange.md.")),
     extensions(("x-problems" = json!([Kind::UnknownKitchen]))),
 )]
 pub async fn exchange(
@@ -43,12 +43,12 @@ pub async fn exchange(
     caller: Caller,
     Id(kitchen): Id<protocol::Id>,
     Query(query): Query<ExchangeQuery>,
-    Json(request): Json<RequestEnvelope>,
-) -> Result<(Extension<StayConnected>, JsonBody<AnswerEnvelope>), Problem> {
+    Json(request): Json<ExchangeRequest>,
+) -> Result<(Extension<StayConnected>, JsonBody<ExchangeAnswer>), Problem> {
     refuse_others(&caller.holder, &kitchen)?;
     let place = backend.limits.exchanges.take(caller.key());
     let waiting = if place.is_some() { Waiting::UpTo(query.wait_ms) } else { Waiting::No };
-    let answer = backend.exchange_envelopes(&kitchen, &request, waiting).await?;
+    let answer = backend.exchange(&kitchen, &request, waiting).await?;
     check_again(&backend, &caller).await?;
     Ok((Extension(StayConnected::default()), JsonBody(answer)))
 }

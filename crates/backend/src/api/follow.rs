@@ -25,6 +25,9 @@ use super::orders::find;
 use super::problems::{Kind, Problem};
 use super::views::{HistoryMessage, RevisionView};
 
+/// The longest time for which a serverless instance holds a request. Without any wait, callers would repeat it without a pause.
+const SERVERLESS_WAIT_MS_MAX: u64 = 1_000;
+
 /// Maximum duration of a long poll, in seconds.
 pub const WAIT_S_MAX: u64 = 60;
 /// Waits until the order's revision is greater than `after`, or until `wait_s` seconds have passed. Then returns the order.
@@ -39,7 +42,7 @@ pub async fn wait_for(
     if place.is_none() && wait_s > 0 {
         return Err(Problem::new(Kind::TooManyStreams, "this token has too many waiting requests: poll without wait"));
     }
-    let wait_ms_max = if backend.options().serverless { crate::exchange::WAIT_MS_MAX } else { u64::MAX };
+    let wait_ms_max = if backend.options().serverless { SERVERLESS_WAIT_MS_MAX } else { u64::MAX };
     let until = Instant::now() + Duration::from_millis(wait_ms_max.min(wait_s * 1_000));
     let mut signal = backend.signals.subscribe_to_order(id);
     loop {

@@ -185,9 +185,6 @@ impl From<PlaceError> for Problem {
             }
             PlaceError::AllergenConflict(named) => Self::new(Kind::AllergenConflict, detail)
                 .with("conflicts", serde_json::json!(crate::orders::refusals::parse_conflicts(&named))),
-            PlaceError::NoAllergies => {
-                Self::new(Kind::NoKitchen, detail).with("field", "avoid_allergens").retry_after(600)
-            }
             PlaceError::Refused => Self::new(Kind::NoKitchen, detail).retry_after(10),
             PlaceError::NoKitchen(why) => {
                 Self::new(Kind::NoKitchen, detail).with("kitchens", json!(why)).retry_after(10)
@@ -266,7 +263,7 @@ impl From<ExchangeError> for Problem {
             ExchangeError::Unknown(kitchen) => {
                 Self::new(Kind::UnknownKitchen, detail).with("kitchen", kitchen.as_str())
             }
-            ExchangeError::Invalid(_) => Self::new(Kind::Invalid, detail),
+            ExchangeError::Invalid(_) | ExchangeError::Outdated => Self::new(Kind::Invalid, detail),
             ExchangeError::Overloaded(error) => error.into(),
             ExchangeError::Store(error) => error.into(),
         }

@@ -1,10 +1,10 @@
-//! Keeps the details and the confirmation of allergens in head office's recipes, whichever program writes or receives them.
+//! Keeps the details and the confirmation of allergens in head office's recipes, whichever program writes them.
 
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use brigade_kitchen::{Recipe, Rules};
+use brigade_kitchen::Recipe;
 use brigade_menu::Coverage;
 use brigade_protocol::Id;
 
@@ -13,8 +13,8 @@ use super::menu::read_entry;
 use crate::store::{self, Error};
 
 const UNCONFIRMED: &str = "allergens_unconfirmed";
-/// The fields that a kitchen of an earlier release may reject.
-const LATER_FIELDS: [&str; 6] =
+/// The fields that qualify a recipe's lists of allergens.
+const DETAIL_FIELDS: [&str; 6] =
     [UNCONFIRMED, "allergen_details", "option_allergen_details", "free_of", "option_free_of", "allergen_law"];
 
 type Recipes = BTreeMap<Id, Value>;
@@ -61,21 +61,11 @@ fn complete_all(new: &mut Recipes, old: &Recipes) {
     }
 }
 
-/// Rewrites a recipe for a kitchen with older rules.
-pub(crate) fn remove_details(id: &Id, body: &mut Value, rules: Rules) {
-    if LATER_FIELDS.iter().any(|name| body.get(name).is_some())
-        && let Some(mut recipe) = read_entry((id, body))
-    {
-        recipe.fit_allergens_to(rules);
-        write_allergens(&recipe, body);
-    }
-}
-
 /// Leaves the other fields as their author wrote them.
 fn write_allergens(recipe: &Recipe, body: &mut Value) {
     let Some(fields) = body.as_object_mut() else { return };
     let written = json!(recipe);
-    for name in LATER_FIELDS.into_iter().chain(["allergens"]) {
+    for name in DETAIL_FIELDS.into_iter().chain(["allergens"]) {
         match written.get(name) {
             Some(value) => fields.insert(name.to_owned(), value.clone()),
             None => fields.remove(name),

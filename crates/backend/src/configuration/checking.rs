@@ -49,24 +49,20 @@ pub(super) fn check_entries(new: &Document, old: &Document) -> Result<Rules, Fie
             )
         }
     };
-    let mut rules = Rules::FIRST;
     for (id, body) in new.recipes.iter().filter(|(id, body)| old.recipes.get(*id) != Some(body)) {
         check_new_id(id).map_err(|why| FieldError::new("recipes", why))?;
         if !body.is_null() {
-            let mut recipe = read_recipe(id.as_str(), body).map_err(name(format!("recipes.{id}")))?;
-            recipe.fit_allergens_to(Rules::FIRST);
-            rules = rules.max(recipe.since());
+            read_recipe(id.as_str(), body).map_err(name(format!("recipes.{id}")))?;
         }
     }
     let settings = new.settings.iter().filter(|(name, value)| old.settings.get(*name) != Some(value));
-    let settings =
-        read_settings(&Settings::default().under(Rules::FIRST), settings).map_err(name("settings".to_owned()))?;
+    let settings = read_settings(&Settings::default(), settings).map_err(name("settings".to_owned()))?;
     let is_invalid = |currency: &str| !Price { amount: 0, currency: currency.to_owned() }.is_valid();
     match new.prices.iter().find(|(_, prices)| is_invalid(&prices.currency)) {
         Some((id, _)) => {
             Err(FieldError::new(format!("prices.{id}.currency"), "use three capital letters, such as EUR"))
         }
-        None => Ok(rules.max(settings.since())),
+        None => Ok(settings.since()),
     }
 }
 

@@ -60,18 +60,12 @@ impl Configurations {
         if let Some(group) = rollout.group.as_ref().filter(|_| kitchens == 0) {
             return Err(refuse_group(group).into());
         }
-        let is_new = new.recipes.len() + new.settings.len() > old.recipes.len() + old.settings.len();
         let has_own = |k: &Listing<'_>| {
             documents.get(k.id().as_str()).is_some_and(|own| rollout.find_overlap(&own.document).is_some())
         };
         let warnings = [
             warn(&all, "keep their own version of a recipe or setting", &has_own),
-            warn(&all, "must be upgraded before they accept it", &|k| {
-                k.report.rules.is_some() && k.find_rules() < rules
-            }),
-            warn(&all, "must be upgraded before a rollback can restore their own values", &|k| {
-                is_new && k.row.report.is_some() && !k.find_rules().keeps_originals()
-            }),
+            warn(&all, "must be upgraded before they accept it", &|k| k.row.report.is_some() && k.find_rules() < rules),
         ];
         let differences = list_differences(&old, &rollout.change);
         let mistakes = super::list_warnings(&old, &rollout.change);

@@ -10,7 +10,7 @@ use brigade_web::menu::convert;
 use super::ConfigurationError;
 use crate::store::{self, Error, MenuStamp, Store};
 
-/// Returns the revision of the kitchen's menu. A kitchen before release 0.4.0 reports none.
+/// Returns the revision of the kitchen's menu.
 pub(crate) fn find_menu_revision(report: &Report) -> Option<u64> {
     report.statistics.get("menu_revision").copied()
 }

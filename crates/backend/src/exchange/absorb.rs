@@ -5,7 +5,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use brigade_protocol::envelope::RequestEnvelope;
 use brigade_protocol::exchange::{ExchangeRequest, Held, Report};
 use brigade_protocol::recall::Recall;
 use brigade_protocol::{Id, Millis};
@@ -41,7 +40,7 @@ pub(super) struct Absorbed {
 pub(super) struct Intake {
     pub exchange: Arc<Exchange>,
     pub kitchen: Id,
-    pub request: RequestEnvelope,
+    pub request: ExchangeRequest,
     pub wall: u64,
     pub ledger: Ledger,
     /// The kitchen's open orders, and those that the request mentions.
@@ -68,7 +67,7 @@ impl Exchange {
     pub(super) async fn absorb_durably(
         self: &Arc<Self>,
         kitchen: &Id,
-        request: &RequestEnvelope,
+        request: &ExchangeRequest,
         signal: &Subscription,
     ) -> Result<Absorbed, ExchangeError> {
         self.core.admit(prioritize(request))?;
@@ -139,7 +138,7 @@ async fn absorb(
     connection: &mut Connection,
     exchange: Arc<Exchange>,
     kitchen: Id,
-    request: RequestEnvelope,
+    request: ExchangeRequest,
 ) -> Result<Option<Intake>, Error> {
     let (wall, last_beat) = (exchange.core.now().wall, exchange.sessions.find_beat(&kitchen));
     let Some(before) = store::open_ledger(connection, &kitchen, exchange.core.options().lease_ms, wall).await? else {
@@ -182,11 +181,8 @@ impl Intake {
     async fn store_logs(&mut self, connection: &mut Connection) -> Result<(), Error> {
         let upto = self.ledger.logs_cursor;
         self.ledger.logs_cursor = self.request.logs.iter().map(|line| line.index).max().unwrap_or(0).max(upto);
-        let lines: Vec<_> = self.request.logs.iter().filter(|line| line.index > upto).collect();
-        if !lines.is_empty() && self.exchange.core.is_upgrading() {
-            return store::add_log_rows(connection, &self.kitchen, &lines, self.wall).await;
-        }
-        store::add_logs(connection, &self.kitchen, lines.into_iter(), self.wall).await
+        let lines = self.request.logs.iter().filter(|line| line.index > upto);
+        store::add_logs(connection, &self.kitchen, lines, self.wall).await
     }
 
     /// Records the kitchen's counters as they were before its first exchange of a business day. `counted` includes that day.
@@ -218,7 +214,7 @@ impl Intake {
 
     /// Brings the cached row up to date. Returns what to store of the report.
     fn take_report(&mut self) -> ReportRow {
-        let (stores_all, now_ms) = (self.exchange.core.stores_every_exchange(), self.exchange.core.now().ms);
+        let (stores_all, now_ms) = (self.exchange.core.options().serverless, self.exchange.core.now().ms);
         let mut directory = self.exchange.kitchens.directory();
         let Some(row) = directory.row_mut(&self.kitchen) else { return ReportRow::Unchanged };
         let weight = reports::weigh(row, &self.request, !stores_all);

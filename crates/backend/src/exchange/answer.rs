@@ -2,14 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use brigade_kitchen::Rules;
 use brigade_protocol::Id;
-use brigade_protocol::envelope::{AnswerEnvelope, OrderAllergy, OrderHandover, RequestEnvelope};
-use brigade_protocol::exchange::{Assignment, Cancellation, Configuration, ExchangeAnswer, Held};
+use brigade_protocol::exchange::{Assignment, Cancellation, Configuration, ExchangeAnswer, ExchangeRequest, Held};
+use brigade_protocol::guests::{OrderAllergy, OrderHandover};
 
 use super::Exchange;
 use super::allergies::is_stranded;
-use crate::configuration::allergens::remove_details;
 use crate::kitchens::session::OpenOrders;
 use crate::store::{self, Error, OrderRow};
 
@@ -27,15 +25,14 @@ impl Exchange {
     pub(super) fn instruct(
         &self,
         kitchen: &Id,
-        request: &RequestEnvelope,
+        request: &ExchangeRequest,
         own: &[OrderRow],
         signals: u64,
-    ) -> AnswerEnvelope {
+    ) -> ExchangeAnswer {
         let wall = self.core.now().wall;
-        let keeps_allergies = request.allergies.is_some();
         let held: BTreeSet<&Held> = request.held.iter().collect();
         let open = || own.iter().filter(|row| row.standing.state.is_open());
-        let new = open().filter(|row| !held.contains(&as_held(row)) && (keeps_allergies || !row.has_allergy()));
+        let new = open().filter(|row| !held.contains(&as_held(row)));
         let recovered_wall = self.core.state.lock().recovered_wall;
         let assignments =
             new.map(|row| (assignment(row, self.core.seal_receipt(kitchen, row), wall, recovered_wall), row));
@@ -50,24 +47,22 @@ impl Exchange {
         let held = open().map(as_held).collect::<BTreeSet<_>>().into_iter().collect();
         let has_requests = !answer.cancellations.is_empty() || !answer.changes.is_empty();
         self.sessions.note_open(kitchen, OpenOrders { signals, held, has_requests });
-        if own.iter().any(|row| is_stranded(row, keeps_allergies, wall)) {
+        if own.iter().any(|row| is_stranded(row, wall)) {
             self.sessions.end(kitchen);
         }
         let assigned: BTreeSet<&Id> = answer.assignments.iter().map(|assignment| &assignment.order).collect();
         let assigned = own.iter().filter(|row| assigned.contains(&row.id));
         let handovers = Vec::from_iter(assigned.filter_map(|row| OrderHandover::of(&row.id, &row.amendment.handover)));
-        let mut envelope = AnswerEnvelope::new(answer, allergies);
-        envelope.handovers = Some(handovers).filter(|handovers| !handovers.is_empty());
-        envelope
+        ExchangeAnswer { allergies, handovers: Some(handovers).filter(|handovers| !handovers.is_empty()), ..answer }
     }
 
     /// Like `instruct`, but reads the orders.
     pub(super) async fn read_instructions(
         &self,
         kitchen: &Id,
-        request: &RequestEnvelope,
+        request: &ExchangeRequest,
         signals: u64,
-    ) -> Result<AnswerEnvelope, Error> {
+    ) -> Result<ExchangeAnswer, Error> {
         let own =
             self.core.store().read_with(kitchen, |c, kitchen| Box::pin(store::list_active_orders(c, kitchen))).await?;
         let own = self.core.note_recovery(own);
@@ -82,7 +77,7 @@ impl Exchange {
                 .await?
             {
                 self.sessions.end(kitchen);
-                return Ok(AnswerEnvelope::default());
+                return Ok(ExchangeAnswer::default());
             }
             answer.revoked.push(one.clone());
         }
@@ -92,7 +87,7 @@ impl Exchange {
     pub(super) async fn configuration_for(
         &self,
         kitchen: &Id,
-        request: &RequestEnvelope,
+        request: &ExchangeRequest,
     ) -> Result<Option<Configuration>, Error> {
         let followed = request.configuration;
         if self.kitchens.directory().version_for(kitchen) <= followed {
@@ -102,14 +97,6 @@ impl Exchange {
         let mut configuration =
             Configuration { rolled_back_recipes: layers.list_rolled_back(followed), ..layers.merge() };
         configuration.version = configuration.version.min(followed.saturating_add(VERSION_STEP_MAX));
-        let reported = self.kitchens.directory().row(kitchen).and_then(|row| row.report.as_ref()?.rules);
-        let rules = match request.allergies {
-            Some(_) => reported.map_or(Rules::ALLERGIES, Rules).max(Rules::ALLERGIES),
-            None => Rules::FIRST,
-        };
-        if !rules.doubts_unstated() {
-            configuration.recipes.iter_mut().for_each(|(id, body)| remove_details(id, body, rules));
-        }
         Ok((configuration.version > followed).then_some(configuration))
     }
 }

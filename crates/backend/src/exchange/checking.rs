@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use brigade_protocol::allergens::vocabulary::ALLERGENS;
-use brigade_protocol::envelope::{OrderAllergy, RequestEnvelope};
-use brigade_protocol::exchange::{EXCHANGE_ITEMS_MAX, EXCHANGE_VERSION, Report};
+use brigade_protocol::exchange::{EXCHANGE_ITEMS_MAX, EXCHANGE_VERSION, ExchangeRequest, Report};
+use brigade_protocol::guests::OrderAllergy;
 use brigade_protocol::offer::Stock;
 use brigade_protocol::recall::RECALLED_MAX;
 use brigade_types::hours::Hours;
@@ -17,7 +17,7 @@ const CONFLICTS_MAX: usize = 500;
 const TEXT_MAX: usize = 4_096;
 
 /// Rejects a request that violates the protocol.
-pub(super) fn check(request: &RequestEnvelope) -> Result<(), String> {
+pub(super) fn check(request: &ExchangeRequest) -> Result<(), String> {
     if request.v != EXCHANGE_VERSION {
         return Err(format!("v is {}: this backend supports version {EXCHANGE_VERSION}", request.v));
     }

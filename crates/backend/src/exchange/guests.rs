@@ -1,7 +1,7 @@
 //! Takes in the guests that a kitchen has erased, and the destinations of the orders that it has recalled.
 
 use brigade_protocol::Id;
-use brigade_protocol::envelope::OrderHandover;
+use brigade_protocol::guests::OrderHandover;
 
 use super::absorb::Intake;
 use crate::store::{self, Connection, Erasures, Error};

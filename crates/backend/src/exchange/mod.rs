@@ -11,6 +11,7 @@ pub(crate) mod bulletins;
 mod checking;
 mod guests;
 mod outcomes;
+pub(crate) mod outdated;
 pub(crate) mod poll;
 mod recalling;
 mod reports;
@@ -23,8 +24,8 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout_at};
 use tokio_util::sync::CancellationToken;
 
-use brigade_protocol::envelope::{AnswerEnvelope, RequestEnvelope};
-use brigade_protocol::exchange::{EXCHANGE_REVISION, EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest};
+use brigade_kitchen::Rules;
+use brigade_protocol::exchange::{EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest};
 use brigade_protocol::{Id, Millis};
 
 use super::store::Error;
@@ -41,8 +42,6 @@ use absorb::Absorbed;
 
 /// Serverless: the pause that kitchens are asked to make between two requests for instructions.
 const POLL_AFTER_MS: Millis = 2_000;
-/// Serverless: the longest time for which a request is held, for callers that would otherwise repeat it without a pause.
-pub(crate) const WAIT_MS_MAX: Millis = 1_000;
 /// Delay of an answer that leaves outcomes unacknowledged on purpose. The kitchen sends them again at once.
 const HOLD_BACK: Duration = Duration::from_millis(300);
 
@@ -58,6 +57,12 @@ pub enum ExchangeError {
     /// The request violates the protocol.
     #[error("{0}")]
     Invalid(String),
+    /// The kitchen's release or rules version is older than that of the previous release.
+    #[error(
+        "the kitchen is too old for this backend, which needs rules version {} or later: upgrade the kitchen, and run `brigade ctl upgrade finish` there",
+        Rules::OLDEST
+    )]
+    Outdated,
     /// The database has more urgent work. Nothing was stored.
     #[error(transparent)]
     Overloaded(#[from] Overloaded),
@@ -95,10 +100,11 @@ impl Exchange {
     pub(crate) async fn exchange(
         self: &Arc<Self>,
         kitchen: &Id,
-        request: &RequestEnvelope,
+        request: &ExchangeRequest,
         waiting: Waiting,
-    ) -> Result<AnswerEnvelope, ExchangeError> {
+    ) -> Result<ExchangeAnswer, ExchangeError> {
         checking::check(request).map_err(ExchangeError::Invalid)?;
+        self.refuse_outdated(kitchen, request).await?;
         let (mut signal, wait_ms) = (self.signals.subscribe_to_kitchen(kitchen), self.limit_wait_ms(request, waiting));
         if let Some(wall) = request.wall {
             let has_sole_kitchen = self.kitchens.directory().count() == 1;
@@ -116,53 +122,42 @@ impl Exchange {
             sleep(HOLD_BACK).await;
         }
         let answer = self.await_instructions(kitchen, request, &mut absorbed, &mut signal, wait_ms).await?;
-        let is_paced =
-            self.core.options().serverless && request.revision >= EXCHANGE_REVISION && Content::of(&answer).is_empty();
-        let message = ExchangeAnswer {
+        let is_paced = self.core.options().serverless && Content::of(&answer).is_empty();
+        let mut answer = ExchangeAnswer {
             v: EXCHANGE_VERSION,
             as_of: request.as_of,
             lease_ms: absorbed.lease_ms,
             acknowledged: absorbed.acknowledged,
             logs_acknowledged: absorbed.logs_acknowledged,
-            catalogue: self
-                .kitchens
-                .directory()
-                .row(kitchen)
-                .map(|row| row.catalogue.clone())
-                .filter(|id| !id.is_empty()),
             poll_after_ms: is_paced.then(|| POLL_AFTER_MS.min(self.core.options().wait_ms_max())),
-            ..answer.message
+            guests_keep_days: self.core.options().find_guests_keep_days(),
+            ..answer
         };
-        let mut envelope = AnswerEnvelope::new(message, answer.allergies);
-        envelope.handovers = answer.handovers;
-        envelope.guests_keep_days = self.core.options().find_guests_keep_days();
         if let Some(row) = self.kitchens.directory().row(kitchen) {
             let erasures = Vec::from_iter(row.erasures.pending.iter().take(ERASURES_MAX).cloned());
-            envelope.erasures = Some(erasures).filter(|orders| !orders.is_empty());
-            envelope.ordered_rules = row.ordered_rules;
+            answer.catalogue = Some(row.catalogue.clone()).filter(|id| !id.is_empty());
+            answer.erasures = Some(erasures).filter(|orders| !orders.is_empty());
+            answer.ordered_rules = row.ordered_rules;
         }
-        Ok(envelope)
+        Ok(answer)
     }
 
     fn limit_wait_ms(&self, request: &ExchangeRequest, waiting: Waiting) -> Millis {
-        let Waiting::UpTo(wait_ms) = waiting else { return 0 };
-        match self.core.options().serverless {
-            _ if has_records(request) => 0,
-            true if request.revision >= EXCHANGE_REVISION => 0,
-            // An older kitchen would ask again without a pause.
-            true => wait_ms.min(WAIT_MS_MAX),
-            false => wait_ms.min(self.core.options().wait_ms_max()),
+        match waiting {
+            Waiting::No => 0,
+            Waiting::UpTo(_) if has_records(request) || self.core.options().serverless => 0,
+            Waiting::UpTo(wait_ms) => wait_ms.min(self.core.options().wait_ms_max()),
         }
     }
 
     async fn await_instructions(
         &self,
         kitchen: &Id,
-        request: &RequestEnvelope,
+        request: &ExchangeRequest,
         absorbed: &mut Absorbed,
         signal: &mut Subscription,
         wait_ms: Millis,
-    ) -> Result<AnswerEnvelope, Error> {
+    ) -> Result<ExchangeAnswer, Error> {
         let until = Instant::now() + Duration::from_millis(ticks::align_wait_ms(wait_ms, self.core.now().ms));
         loop {
             let signals = *signal.borrow_and_update();
@@ -186,20 +181,17 @@ impl Exchange {
     async fn build_answer(
         &self,
         kitchen: &Id,
-        request: &RequestEnvelope,
+        request: &ExchangeRequest,
         absorbed: &mut Absorbed,
         signals: u64,
-    ) -> Result<AnswerEnvelope, Error> {
+    ) -> Result<ExchangeAnswer, Error> {
         if absorbed.recall.is_some() {
-            return Ok(AnswerEnvelope::new(
-                ExchangeAnswer { recall: absorbed.recall, ..ExchangeAnswer::default() },
-                Vec::new(),
-            ));
+            return Ok(ExchangeAnswer { recall: absorbed.recall, ..ExchangeAnswer::default() });
         }
         let mut answer = match absorbed.own.take().filter(|(_, read_after)| *read_after == signals) {
             Some((own, _)) => self.instruct(kitchen, request, &own, signals),
-            None if !self.core.stores_every_exchange() && self.sessions.is_quiet(kitchen, &request.held, signals) => {
-                AnswerEnvelope::default()
+            None if !self.core.options().serverless && self.sessions.is_quiet(kitchen, &request.held, signals) => {
+                ExchangeAnswer::default()
             }
             None => Box::pin(self.read_instructions(kitchen, request, signals)).await?,
         };
@@ -214,11 +206,10 @@ impl Exchange {
     pub(super) async fn has_news(
         &self,
         kitchen: &Id,
-        request: &RequestEnvelope,
+        request: &ExchangeRequest,
         signals: u64,
     ) -> Result<bool, ExchangeError> {
-        let content =
-            Content::of(&self.build_answer(kitchen, request, &mut Absorbed::default(), signals).await?.message);
+        let content = Content::of(&self.build_answer(kitchen, request, &mut Absorbed::default(), signals).await?);
         let is_due =
             !content.is_empty() && self.sessions.compute_resend_delay_ms(kitchen, &content, self.core.now().ms) == 0;
         Ok(is_due || self.sessions.find_beat(kitchen).is_none())

@@ -17,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 use brigade_api::menu::MenuDocumentView;
 use brigade_net::task::{Task, spawn_brief, with_clone};
 use brigade_net::tls::Dialer;
-use brigade_protocol::envelope::{AnswerEnvelope, RequestEnvelope};
+use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
 use brigade_protocol::{Id, Millis};
 use brigade_types::text::escape_controls;
 
@@ -63,7 +63,7 @@ impl PollError {
                 let why = causes.map(ToString::to_string).find(|text| text.contains("certificate"))?;
                 Some(format!("{why}: put the kitchen's present CA into the file that `ca` names, and restart the backend"))
             }
-            Self::NoUrl => Some(self.to_string()),
+            Self::NoUrl | Self::Exchange(ExchangeError::Outdated) => Some(self.to_string()),
             Self::Exchange(_) | Self::Menu(_) => None,
         }
     }
@@ -236,7 +236,7 @@ async fn turn(
     client: &reqwest::Client,
     kitchen: &Id,
     tries: usize,
-    last: &mut Option<RequestEnvelope>,
+    last: &mut Option<ExchangeRequest>,
 ) -> Result<(), PollError> {
     let registration = exchange.registration(kitchen).ok_or(PollError::NoUrl)?;
     let url = registration.urls.get(tries % registration.urls.len().max(1)).ok_or(PollError::NoUrl)?;
@@ -262,7 +262,7 @@ async fn turn(
     };
     let answer = exchange.exchange(kitchen, &request, Waiting::No).await?;
     connection.send_answer(&answer).await?;
-    let find_revision = |request: &RequestEnvelope| served::find_menu_revision(request.report.as_ref()?);
+    let find_revision = |request: &ExchangeRequest| served::find_menu_revision(request.report.as_ref()?);
     let is_news = |revision: &u64| last.as_ref().and_then(find_revision) != Some(*revision) || answer.recall.is_some();
     if let Some(revision) = find_revision(&request).filter(is_news)
         && let Err(error) = connection.copy_menu(exchange, revision).await
@@ -282,13 +282,13 @@ struct KitchenClient<'a> {
 }
 
 impl KitchenClient<'_> {
-    async fn fetch_request(&self, wait_ms: Millis) -> Result<RequestEnvelope, PollError> {
+    async fn fetch_request(&self, wait_ms: Millis) -> Result<ExchangeRequest, PollError> {
         let request = self.client.get(&self.url).query(&[("wait_ms", wait_ms)]);
         let request = request.timeout(Duration::from_millis(wait_ms) + RESPONSE_TIMEOUT);
         Ok(check_response(self.authorized(request).send().await?).await?.json().await?)
     }
 
-    async fn send_answer(&self, answer: &AnswerEnvelope) -> Result<(), PollError> {
+    async fn send_answer(&self, answer: &ExchangeAnswer) -> Result<(), PollError> {
         let request = self.client.put(&self.url).json(answer).timeout(RESPONSE_TIMEOUT);
         check_response(self.authorized(request).send().await?).await.map(drop)
     }

@@ -1,13 +1,12 @@
 //! Compares a kitchen's request with the database, and gets back the orders that the database has forgotten.
 //!
 //! A loss leaves one of three traces: the kitchen has dropped outcomes that the database lacks, names an assignment that the database has
-//! never made, or confirms a revocation that the database has never sent. The backend then asks the kitchen for its orders, page by page. A
-//! kitchen of an earlier release can't answer, so only the orders in its request are adopted.
+//! never made, or confirms a revocation that the database has never sent. The backend then asks the kitchen for its orders, page by page.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use brigade_kitchen::order::is_revocation;
-use brigade_protocol::exchange::{EXCHANGE_REVISION, Held, News, Progress};
+use brigade_protocol::exchange::{Held, News};
 use brigade_protocol::recall::{Recall, RecalledOrder};
 
 use super::absorb::Intake;
@@ -25,18 +24,13 @@ const OLDER: u64 = 1;
 
 /// Fills `intake.orders`, and leaves `intake.ledger.recall` set if the kitchen must list more orders first.
 pub(super) async fn reconcile(connection: &mut Connection, intake: &mut Intake) -> Result<(), Error> {
-    let can_recall = intake.request.revision >= EXCHANGE_REVISION;
     let (was_recalling, stored_upto) = (intake.ledger.recall.is_some(), intake.ledger.logs_cursor);
     let is_new_series = begin_series(connection, intake).await?;
     let has_gap = skip_deleted_outcomes(connection, intake).await?;
     take_page(connection, intake).await?;
-    let forgotten = read_orders(connection, intake).await?;
+    let has_forgotten = read_orders(connection, intake).await?;
     // The request that completes a recall starts no new one, whatever it mentions.
-    let is_suspect = (!forgotten.is_empty() || intake.confirms_lost_revocation()) && !was_recalling;
-    if !can_recall {
-        intake.ledger.recall = None;
-        return adopt_all(connection, intake, &forgotten.into_iter().map(sketch_order).collect::<Vec<_>>()).await;
-    }
+    let is_suspect = (has_forgotten || intake.confirms_lost_revocation()) && !was_recalling;
     if is_suspect || has_gap || is_new_series {
         // An order's number is a log index, so any order that the database has missed has a higher number than the last stored log line.
         // That line proves nothing if it is from another series, or was stored while outcomes were waiting for a recall.
@@ -102,22 +96,20 @@ async fn holds_all_open_orders(connection: &mut Connection, intake: &Intake) -> 
     Ok(open.iter().all(|row| intake.request.held.contains(&as_held(row))))
 }
 
-/// Reads the kitchen's open orders, and any others that it names. Returns the assignments that the database has never made.
-async fn read_orders(connection: &mut Connection, intake: &mut Intake) -> Result<BTreeMap<Held, Progress>, Error> {
+/// Reads the kitchen's open orders, and any others that it names. Returns true if it names an assignment that the database has never made.
+async fn read_orders(connection: &mut Connection, intake: &mut Intake) -> Result<bool, Error> {
     let open = store::list_active_orders(connection, &intake.kitchen).await?;
     intake.orders = intake.exchange.core.note_recovery(open).into_iter().map(|row| (row.id.clone(), row)).collect();
-    // A held order may have been started, so it must never move.
-    let held = intake.request.held.iter().map(|held| (held.clone(), Progress::Starting));
-    let mut named: BTreeMap<Held, Progress> = held.chain(list_mentioned(&intake.request)).collect();
-    named.retain(|held, _| !intake.has_assignment(held));
-    let mut forgotten = BTreeMap::new();
-    for (held, status) in named.into_iter().take(SUSPECTS_MAX) {
+    let mentioned = list_mentioned(&intake.request).map(|(held, _)| held);
+    let mut named: BTreeSet<Held> = intake.request.held.iter().cloned().chain(mentioned).collect();
+    named.retain(|held| !intake.has_assignment(held));
+    let mut has_forgotten = false;
+    for held in named.into_iter().take(SUSPECTS_MAX) {
         intake.read_order(connection, &held.order).await?;
-        if !intake.has_assignment(&held) && !store::knows_assignment(connection, &intake.kitchen, &held).await? {
-            forgotten.insert(held, status);
-        }
+        has_forgotten |=
+            !intake.has_assignment(&held) && !store::knows_assignment(connection, &intake.kitchen, &held).await?;
     }
-    Ok(forgotten)
+    Ok(has_forgotten)
 }
 
 async fn adopt_all(connection: &mut Connection, intake: &mut Intake, orders: &[RecalledOrder]) -> Result<(), Error> {
@@ -143,23 +135,6 @@ async fn adopt_all(connection: &mut Connection, intake: &mut Intake, orders: &[R
         intake.take_handover(connection, &order.order).await?;
     }
     Ok(())
-}
-
-/// Describes an order of which only the ID is known.
-fn sketch_order((Held { order, assignment }, status): (Held, Progress)) -> RecalledOrder {
-    let (receipt, items, details) = Default::default();
-    RecalledOrder {
-        order,
-        assignment,
-        receipt,
-        status,
-        revoked: false,
-        reason: None,
-        items,
-        details,
-        priority: 0,
-        answered: 0,
-    }
 }
 
 impl Intake {

@@ -3,7 +3,6 @@
 //! Most reports only move forecasts and quotes. They stay in memory, and reach other instances in a bulletin. The database needs the stock
 //! and the bookings, because the transaction that accepts an order reads them there.
 
-use brigade_protocol::envelope::RequestEnvelope;
 use brigade_protocol::exchange::{ExchangeRequest, Report};
 
 use crate::store::{KitchenRow, ReportRow, StoredReport};
@@ -36,8 +35,8 @@ pub(super) fn weigh(row: &KitchenRow, request: &ExchangeRequest, needs_catalogue
     }
 }
 
-/// Returns true if the request has a report, and its `health` differs from the cached one. A downgraded kitchen sends no `health`.
-pub(super) fn has_other_health(row: &KitchenRow, request: &RequestEnvelope) -> bool {
+/// Returns true if the request has a report, and its `health` differs from the cached one.
+pub(super) fn has_other_health(row: &KitchenRow, request: &ExchangeRequest) -> bool {
     (request.report.is_some() || request.update.is_some()) && row.health != request.health
 }
 

@@ -2,7 +2,8 @@
 //!
 //! Such a request is answered from memory, unless it has log lines or the lease is due. Then it is stored without reading anything first.
 
-use brigade_protocol::envelope::{OrderAllergy, RequestEnvelope};
+use brigade_protocol::exchange::ExchangeRequest;
+use brigade_protocol::guests::OrderAllergy;
 use brigade_protocol::{Id, Millis};
 
 use super::absorb::{Absorbed, STORE_PASSING_MS, prioritize};
@@ -18,7 +19,7 @@ impl Exchange {
     pub(super) async fn absorb_routinely(
         &self,
         kitchen: &Id,
-        request: &RequestEnvelope,
+        request: &ExchangeRequest,
         wait_ms: Millis,
         signal: &Subscription,
     ) -> Result<Option<Absorbed>, ExchangeError> {
@@ -32,16 +33,16 @@ impl Exchange {
                 Absorbed { lease_ms: lease_ms - age_ms, acknowledged: request.first - 1, ..Absorbed::default() };
             return Ok(self.take_hints(kitchen, request).then_some(absorbed));
         }
-        // Once the lease is over, orders may have moved. An earlier release needs its log lines in rows.
-        if age_ms >= lease_ms || self.core.is_upgrading() {
+        // Once the lease is over, orders may have moved.
+        if age_ms >= lease_ms {
             return Ok(None);
         }
         // The future is boxed, so that a waiting long poll does not carry its size.
         Box::pin(self.renew(kitchen, request, grant, signal)).await
     }
 
-    fn find_routine_grant(&self, kitchen: &Id, request: &RequestEnvelope) -> Option<Grant> {
-        if !request.outcomes.is_empty() || request.recalled.is_some() || self.core.stores_every_exchange() {
+    fn find_routine_grant(&self, kitchen: &Id, request: &ExchangeRequest) -> Option<Grant> {
+        if !request.outcomes.is_empty() || request.recalled.is_some() || self.core.options().serverless {
             return None;
         }
         let grant = self.sessions.find_grant(kitchen, &request.held).filter(|grant| grant.series == request.series)?;
@@ -52,7 +53,7 @@ impl Exchange {
     }
 
     /// Copies the request's forecasts and quotes to the directory. Returns false, and copies nothing, if it changes more than these.
-    fn take_hints(&self, kitchen: &Id, request: &RequestEnvelope) -> bool {
+    fn take_hints(&self, kitchen: &Id, request: &ExchangeRequest) -> bool {
         let (mut directory, wall) = (self.kitchens.directory(), self.core.now().wall);
         let Some(row) = directory.row_mut(kitchen) else { return false };
         let Some(weight) = weigh_hints(row, request, wall) else { return false };
@@ -64,7 +65,7 @@ impl Exchange {
     async fn renew(
         &self,
         kitchen: &Id,
-        request: &RequestEnvelope,
+        request: &ExchangeRequest,
         grant: Grant,
         signal: &Subscription,
     ) -> Result<Option<Absorbed>, ExchangeError> {
@@ -86,7 +87,7 @@ impl Exchange {
         Ok(Some(Absorbed { lease_ms, acknowledged: request.first - 1, logs_acknowledged, ..Absorbed::default() }))
     }
 
-    fn prepare_renewal(&self, kitchen: &Id, request: &RequestEnvelope, beat: u64) -> Option<Renewal> {
+    fn prepare_renewal(&self, kitchen: &Id, request: &ExchangeRequest, beat: u64) -> Option<Renewal> {
         let (directory, now) = (self.kitchens.directory(), self.core.now());
         let row = directory.row(kitchen)?;
         let is_stored = weigh_hints(row, request, now.wall)? == Weight::Passing
@@ -102,7 +103,7 @@ impl Exchange {
 }
 
 /// Returns the weight of the request's report. Returns None if the request changes more than hints, or is the first of a day.
-fn weigh_hints(row: &KitchenRow, request: &RequestEnvelope, wall: u64) -> Option<Weight> {
+fn weigh_hints(row: &KitchenRow, request: &ExchangeRequest, wall: u64) -> Option<Weight> {
     let refused = request.configuration_refused.as_deref().unwrap_or_default();
     let is_tallied = row.report.is_none() || row.tallied_day >= Tally::find_day(row.report.as_ref(), wall);
     let has_same_configuration =

@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, LazyLock, OnceLock};
 
+use brigade_kitchen::Rules;
 use brigade_menu::Menu;
 use brigade_protocol::exchange::Report;
 use brigade_protocol::{Id, Millis};
@@ -15,6 +16,7 @@ use super::nearby::Nearby;
 use super::profile::Profile;
 use super::watch::Watch;
 use crate::configuration::served::find_menu_revision;
+use crate::exchange::outdated::is_outdated;
 use crate::options::Options;
 use crate::orders::new_order::Place;
 use crate::orders::routing::KitchenState;
@@ -80,6 +82,16 @@ impl<'a> Listing<'a> {
 
     pub fn is_working(&self) -> bool {
         matches!(self.state, KitchenState::Normal | KitchenState::Degraded)
+    }
+
+    /// Returns true if the backend refuses the kitchen's exchanges until it is upgraded.
+    pub fn is_outdated(&self) -> bool {
+        self.row.report.as_ref().is_some_and(is_outdated)
+    }
+
+    /// Before the first report, this is the oldest version that the kitchen may have.
+    pub fn find_rules(&self) -> Rules {
+        self.report.rules.map_or(Rules::OLDEST, Rules)
     }
 
     pub fn is_open_at(&self, wall: u64) -> bool {
@@ -224,7 +236,7 @@ impl Directory {
             let report = entry.row.report.as_ref()?;
             let revision = find_menu_revision(report)?;
             let is_loaded = entry.details.as_ref().is_some_and(|(loaded, _)| *loaded == revision);
-            (!is_loaded && brigade_kitchen::Rules(report.rules?).knows_allergies()).then(|| (id.clone(), revision))
+            (!is_loaded).then(|| (id.clone(), revision))
         };
         self.kitchens.iter().filter_map(check).collect()
     }

@@ -7,8 +7,8 @@ use std::collections::{BTreeSet, HashMap};
 
 use parking_lot::Mutex;
 
-use brigade_protocol::envelope::OrderAllergy;
 use brigade_protocol::exchange::{ExchangeAnswer, Held};
+use brigade_protocol::guests::OrderAllergy;
 use brigade_protocol::recall::Recall;
 use brigade_protocol::{Id, Millis};
 

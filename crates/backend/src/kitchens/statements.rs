@@ -35,16 +35,8 @@ impl Listing<'_> {
         if allergy.is_empty() {
             return BTreeSet::new();
         }
-        let list = |(item, avoided): (&Item, Allergens)| {
-            let mut statement = self.state_item(item);
-            if !self.find_rules().doubts_unstated() {
-                // Such a kitchen marks no list as incomplete.
-                let recipe = Id::from(&item.recipe);
-                let kind = self.report.menu.get(&recipe).map(|offer| offer.kind).unwrap_or_default();
-                statement.is_unconfirmed |= self.state_dish(&recipe).is_undeclared(kind);
-            }
-            Allergy::new(avoided).list_conflicts(item, &statement)
-        };
+        let list =
+            |(item, avoided): (&Item, Allergens)| Allergy::new(avoided).list_conflicts(item, &self.state_item(item));
         let all = items.iter().zip(allergy.list_avoided(items)).flat_map(list);
         all.filter(|conflict| !allergy.has_accepted(conflict)).collect()
     }
@@ -53,14 +45,7 @@ impl Listing<'_> {
     fn add_details(&self, reported: Option<&Allergens>, detailed: Option<Statement>) -> Statement {
         let Some(tags) = reported else { return state_unknown() };
         let listed = Statement::new(tags.clone(), AllergenDetails::default(), false);
-        let Some(mut detailed) = detailed.filter(|detailed| detailed.allergens == listed.allergens) else {
-            return listed;
-        };
-        if !self.find_rules().doubts_unstated() {
-            detailed.unknown.clear();
-            detailed.is_unconfirmed = listed.is_unconfirmed;
-        }
-        detailed
+        detailed.filter(|detailed| detailed.allergens == listed.allergens).unwrap_or(listed)
     }
 
     fn find_recipe(&self, recipe: &Id) -> Option<&Recipe> {

@@ -13,7 +13,7 @@ use brigade_web::Timestamp;
 
 use super::Orders;
 use super::capacity::Claim;
-use super::changes::{Amendment, NO_ALLERGIES, Part, STALE, TOO_OLD};
+use super::changes::{Amendment, OUTDATED, Part, STALE};
 use super::explain::Exclusion;
 use super::new_order::{NewOrder, PROMISE_MS};
 use super::offers::check_offers;
@@ -165,10 +165,8 @@ impl Orders {
             Err(hint) => return Err(row.refuse(hint)),
         };
         let (wall, id) = (self.core.now().wall, row.id.clone());
-        // An instance of release 0.3.0 takes the number for a count, and would refuse further edits.
-        let number_min = if self.core.is_upgrading() { 0 } else { wall };
         let prices = self.routing.list_prices(row.standing.kitchen.as_ref(), edit.items.as_deref().unwrap_or_default());
-        let request = Request { edit, late, claim, entry, number_min, is_forced, prices };
+        let request = Request { edit, late, claim, entry, is_forced, prices };
         let written = self.core.store().write(move |c| Box::pin(request_in(c, id, request, wall))).await;
         let row = written.map_err(PlaceError::from)??;
         self.signal_change(&row.id, [row.standing.kitchen.as_ref(), None]);
@@ -188,17 +186,11 @@ impl Orders {
         let directory = self.routing.directory();
         let kitchen = row.standing.kitchen.as_ref().filter(|_| row.standing.awaits_hand_out());
         let kitchen = kitchen.and_then(|id| directory.find(id, self.core.options(), now));
-        let is_supported = kitchen.is_none_or(|kitchen| kitchen.find_rules().knows_allergies());
-        match &edit.staff_note {
-            Some(_) if kitchen.is_some_and(|kitchen| !kitchen.find_rules().reads_notes()) => {
-                return Err(row.refuse(TOO_OLD));
-            }
-            Some(note) if !row.amendment.allergy.has_room_for(note) => {
-                return Err(row.refuse("it has too many notes by staff: tell its kitchen"));
-            }
-            Some(_) | None => {}
+        if edit.staff_note.as_ref().is_some_and(|note| !row.amendment.allergy.has_room_for(note)) {
+            return Err(row.refuse("it has too many notes by staff: tell its kitchen"));
         }
-        Ok(LateEdit { allergy: super::allergy::judge_edit(row, edit, kitchen, entry, now.wall)?, is_supported })
+        let is_kitchen_outdated = kitchen.is_some_and(|kitchen| kitchen.is_outdated());
+        Ok(LateEdit { allergy: super::allergy::judge_edit(row, edit, kitchen, entry, now.wall)?, is_kitchen_outdated })
     }
 
     /// Returns true if an edit that seems to change nothing must be sent all the same. The database may have lost an earlier edit, which
@@ -229,11 +221,6 @@ impl Orders {
         else {
             return Ok(None);
         };
-        if kitchen.report.bookings.is_none()
-            || (details != row.body.to_details(0) && !kitchen.find_rules().edits_orders())
-        {
-            return Err(row.refuse(TOO_OLD));
-        }
         let ready_at = details.ready_wall.map(Timestamp);
         let body = NewOrder { items: added, note: String::new(), ready_at, promise_ms: PROMISE_MS, ..row.body.clone() };
         let demand = Demand::new(None, &body, now.wall);
@@ -268,17 +255,15 @@ fn find_obstacle(row: &OrderRow, edit: &OrderEdit, late: &LateEdit, is_forced: b
     if changed.is_empty() && !adds_allergen && !row.to_allergy().merge(&late.allergy) && !is_forced {
         return Ok(false);
     }
-    changed.retain(|part| !(late.is_supported && *part == Part::Note));
-    let is_late_edit = late.is_supported && changed.is_empty() && row.standing.awaits_hand_out() && !is_forced;
+    changed.retain(|part| *part != Part::Note);
+    let is_late_edit = changed.is_empty() && row.standing.awaits_hand_out() && !is_forced;
     let is_started = row.standing.state == State::InProgress;
-    if adds_allergen && !late.is_supported {
-        Err(NO_ALLERGIES)
+    if late.is_kitchen_outdated {
+        Err(OUTDATED)
     } else if (adds_allergen || !edit.unread.is_empty()) && row.standing.state == State::Collected {
         Err("the allergy was NOT recorded, and the guest has the food: warn them now")
     } else if !is_late_edit && (!row.standing.state.is_open() || row.standing.cancel_requested) {
         Err("it can no longer be changed, so place a new order")
-    } else if is_started && changed.contains(&Part::Note) {
-        Err("it has been started, so its time and note can no longer be changed")
     } else if is_started && changed.iter().any(|part| *part != Part::Items) {
         Err("it has been started, so its time, name and number can no longer be changed")
     } else if edit.previous_items.as_ref().is_some_and(|previous| !are_same_items(previous, &row.find_target().0)) {
@@ -296,16 +281,16 @@ fn find_obstacle(row: &OrderRow, edit: &OrderEdit, late: &LateEdit, is_forced: b
 struct LateEdit {
     /// The edit's allergens and its decision.
     allergy: Allergy,
-    /// False if the order's kitchen takes no allergy, and a note only before the start.
-    is_supported: bool,
+    /// True if the order's kitchen is refused, so that no edit would reach it.
+    is_kitchen_outdated: bool,
 }
 
 impl LateEdit {
     fn record(&self, row: &mut OrderRow, edit: &OrderEdit) {
         let changed = edit.list_changed_parts(row);
         if changed.contains(&Part::Note) {
-            row.amendment.has_late_edit |= self.is_supported;
-            row.amendment.is_note_separate = self.is_supported && changed == [Part::Note];
+            row.amendment.has_late_edit = true;
+            row.amendment.is_note_separate = changed == [Part::Note];
             row.amendment.client_note = None;
         }
         row.amendment.has_late_edit |= row.standing.state == State::Ready;
@@ -319,7 +304,6 @@ struct Request {
     late: LateEdit,
     claim: Option<Claim>,
     entry: AuditEntry,
-    number_min: u64,
     is_forced: bool,
     prices: Vec<(Item, Price)>,
 }
@@ -327,7 +311,7 @@ struct Request {
 async fn request_in(
     connection: &mut Connection,
     id: Id,
-    Request { edit, late, claim, entry, number_min, is_forced, prices }: Request,
+    Request { edit, late, claim, entry, is_forced, prices }: Request,
     wall: u64,
 ) -> Result<Result<OrderRow, ChangeError>, Error> {
     if let Some(claim) = claim
@@ -350,8 +334,7 @@ async fn request_in(
     let forces_details = is_forced && parts.iter().any(|part| !matches!(part, Part::Items | Part::Allergy));
     row.amendment.previous = edit.list_previous(&row, &items);
     row.amendment.edited = &row.amendment.list_edited() | &parts;
-    (row.amendment.number, row.amendment.requests) =
-        (number_min.max(row.amendment.number + 1), row.amendment.requests + 1);
+    (row.amendment.number, row.amendment.requests) = (wall.max(row.amendment.number + 1), row.amendment.requests + 1);
     let edits_details =
         forces_details || row.amendment.requested_details.is_some() || details != row.body.to_details(0);
     row.amendment.requested_details = edits_details.then_some(details);

@@ -3,8 +3,6 @@
 //! A kitchen's report is up to a second old, and other instances assign orders too. The transaction that assigns an order therefore locks
 //! the kitchen's row, and counts the kitchen's open orders in the database.
 
-use std::collections::BTreeMap;
-
 use brigade_protocol::dish::{Amounts, RESERVE_AHEAD_MS};
 use brigade_protocol::exchange::Report;
 use brigade_protocol::offer::Stock;
@@ -33,10 +31,7 @@ impl Claim {
     /// Returns the order's claim, or None if nothing that it needs is limited.
     pub fn of(demand: &Demand<'_>, kitchen: &Listing<'_>, wall: u64) -> Option<Self> {
         let (report, items) = (kitchen.report, &demand.body.items);
-        let is_limited =
-            |item: &Item| report.menu.get(&Id::from(&item.recipe)).is_some_and(|offer| offer.left.is_some());
-        let needs_stock =
-            demand.due_wall() <= wall + RESERVE_AHEAD_MS && (report.stock.is_some() || items.iter().any(is_limited));
+        let needs_stock = demand.due_wall() <= wall + RESERVE_AHEAD_MS && report.stock.is_some();
         let due_wall = demand.body.ready_wall().filter(|_| !demand.is_accepted);
         let booking = due_wall.map(|due_at| Booking { due_at, pizzas: report.count_pizzas(items) as u32 });
         let items = if needs_stock { items.clone() } else { Vec::new() };
@@ -61,10 +56,7 @@ impl Claim {
         let mut others = store::list_open_orders(connection, &self.kitchen).await?;
         others.retain(|row| Some(&row.id) != self.order.as_ref());
         let reserving = others.iter().filter(|row| row.due_wall() <= wall + RESERVE_AHEAD_MS);
-        let lacking = match &report.stock {
-            Some(stock) => find_lacking_ingredients(&self.items, stock, reserving),
-            None => find_lacking_pizzas(&self.items, &report, reserving),
-        };
+        let lacking = report.stock.as_ref().and_then(|stock| find_lacking_ingredients(&self.items, stock, reserving));
         Ok(match lacking {
             Some(item) => Err(Exclusion::SoldOut(item.to_string())),
             None if self.booking.is_some_and(|new| !has_room_for(new, &report, &others, wall)) => {
@@ -92,25 +84,6 @@ fn find_lacking_ingredients<'a, 'b>(
         is_enough
     };
     for item in others.filter(|row| !stock.counted.contains(&row.id)).flat_map(|row| &row.body.items) {
-        take(item);
-    }
-    items.iter().find(|item| !take(item))
-}
-
-/// Like `find_lacking_ingredients`, for a kitchen of an earlier release, which reports only how many pizzas of each recipe are left.
-fn find_lacking_pizzas<'a, 'b>(
-    items: &'a [Item],
-    report: &Report,
-    others: impl Iterator<Item = &'b OrderRow>,
-) -> Option<&'a Item> {
-    let mut counts = BTreeMap::<Id, u64>::new();
-    let mut take = |item: &Item| {
-        let recipe = Id::from(&item.recipe);
-        let left = report.menu.get(&recipe).and_then(|offer| offer.left);
-        let count = *counts.entry(recipe).and_modify(|count| *count += 1).or_insert(1);
-        left.is_none_or(|left| count <= left)
-    };
-    for item in others.filter(|row| row.standing.state == State::Assigned).flat_map(|row| &row.body.items) {
         take(item);
     }
     items.iter().find(|item| !take(item))

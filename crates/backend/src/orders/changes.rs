@@ -11,8 +11,9 @@ use brigade_types::handover::Handover;
 use brigade_types::ticket::OrderDetails;
 
 pub(super) const STALE: &str = "its items differ from previous_items, so read the order again";
-pub(super) const TOO_OLD: &str = "its kitchen must be upgraded before it can change orders in this way";
-pub(super) const NO_ALLERGIES: &str = "its kitchen must be upgraded before it can record an allergy: tell its staff, or cancel the order and place it again";
+pub(super) const OUTDATED: &str = "its kitchen must be upgraded before it can take a change: tell its staff";
+pub(super) const ALLERGY_MISSING: &str =
+    "its kitchen has not recorded the allergy: tell its staff, or cancel the order and place it again";
 pub(super) const SUPERSEDED: &str =
     "the database was restored, and the kitchen has another version of the order, so read it again";
 
@@ -77,7 +78,6 @@ pub struct Amendment {
     /// The price of each different item when it was ordered. The items have no notes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub prices: Vec<(Item, Price)>,
-    /// It is not in the order's body, because an instance of an earlier release can't read a body with unknown fields.
     #[serde(skip_serializing_if = "Handover::is_empty")]
     pub handover: Handover,
     /// True once the guest has been erased on request.

@@ -194,10 +194,9 @@ fn rank_exclusion(why: &Exclusion) -> (u8, u64) {
         Exclusion::SoldOut(_) => (2, 0),
         Exclusion::Refused => (3, 0),
         Exclusion::Closed(opens_wall) => (4, opens_wall.unwrap_or(u64::MAX)),
-        Exclusion::NoAllergies => (5, 0),
-        Exclusion::UnknownOption(_) => (5, 1),
+        Exclusion::UnknownOption(_) => (5, 0),
         Exclusion::NotOffered(_) => (6, 0),
-        Exclusion::NotReported | Exclusion::TooOld | Exclusion::NoBookings => (7, 0),
+        Exclusion::NotReported | Exclusion::Outdated => (7, 0),
         Exclusion::NoLocation | Exclusion::OutOfReach => (8, 0),
     }
 }
@@ -222,7 +221,6 @@ impl PlaceError {
         match why {
             Exclusion::FullyBooked => Self::FullyBooked,
             Exclusion::AllergenConflict(conflicts) => Self::AllergenConflict(conflicts),
-            Exclusion::NoAllergies => Self::NoAllergies,
             Exclusion::SoldOut(item) => Self::SoldOut(item),
             Exclusion::Refused => Self::Refused,
             Exclusion::Closed(opens_wall) => Self::Closed { opens_wall },
@@ -234,8 +232,7 @@ impl PlaceError {
             | Exclusion::Draining
             | Exclusion::Returned
             | Exclusion::NotReported
-            | Exclusion::TooOld
-            | Exclusion::NoBookings => Self::NoKitchen(others),
+            | Exclusion::Outdated => Self::NoKitchen(others),
         }
     }
 }

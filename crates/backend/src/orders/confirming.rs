@@ -6,7 +6,7 @@ use brigade_types::ticket::{OrderDetails, Ticket, are_same_items};
 use brigade_web::Timestamp;
 
 use super::Orders;
-use super::changes::{NO_ALLERGIES, Part, STALE, SUPERSEDED, TOO_OLD};
+use super::changes::{ALLERGY_MISSING, Part, STALE, SUPERSEDED};
 use super::merging::rebase_pending_request;
 use super::new_order::{PROMISE_MS, PROMISE_MS_MAX};
 use super::order::State;
@@ -125,14 +125,9 @@ fn may_answer_lost_edit(row: &OrderRow, report: &ItemReport) -> bool {
 }
 
 fn record_answer(row: &mut OrderRow, report: &ItemReport, refusal: Option<String>) {
-    // A kitchen of an earlier release ignores the details and the allergy.
-    let is_ignored = row.amendment.requested_details.is_some() && report.details.is_none();
     let lacks_allergen = !row.amendment.undelivered.is_empty();
     let is_superseded = report.answered > row.amendment.number;
-    let cause = is_ignored
-        .then_some(TOO_OLD)
-        .or(is_superseded.then_some(SUPERSEDED))
-        .or(lacks_allergen.then_some(NO_ALLERGIES));
+    let cause = is_superseded.then_some(SUPERSEDED).or(lacks_allergen.then_some(ALLERGY_MISSING));
     if let Some(earlier) = row.amendment.earlier_message.take().filter(|_| refusal.is_some()) {
         row.amendment.last_message = Some(earlier);
     }

@@ -68,12 +68,9 @@ pub enum Exclusion {
     /// An item is sold out in the kitchen.
     #[error("{0} is sold out")]
     SoldOut(String),
-    /// The kitchen runs an earlier release, which would drop the order's options or notes.
-    #[error("must be upgraded to support options and notes")]
-    TooOld,
-    /// The kitchen runs an earlier release, which would ignore the requested time and make the order immediately.
-    #[error("must be upgraded to take orders for later")]
-    NoBookings,
+    /// The backend refuses the kitchen's exchanges, because its release or its rules version is too old.
+    #[error("must be upgraded")]
+    Outdated,
     /// The kitchen has just returned this order to the backend.
     #[error("returned this order")]
     Returned,
@@ -92,9 +89,6 @@ pub enum Exclusion {
     /// Other orders for later have used up the kitchen's capacity at the requested time.
     #[error("fully booked")]
     FullyBooked,
-    /// The kitchen runs an earlier release, which would drop the guest's allergy.
-    #[error("must be upgraded to record allergies")]
-    NoAllergies,
     /// Contains the conflicts. The text omits them, because an order's history outlives the guest's data.
     #[error("has a conflict with the guest's allergy")]
     AllergenConflict(String),

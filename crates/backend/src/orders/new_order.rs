@@ -65,7 +65,6 @@ pub struct NewOrder {
     #[schema(max_length = 255)]
     pub reference: String,
     /// Allergens that the guest avoids, such as `nuts`.
-    // An earlier release can't read a stored order with this field, so its instances can't pass the order on without it.
     #[serde(default, skip_serializing_if = "Avoided::is_empty")]
     #[schema(value_type = Vec<String>)]
     pub avoid_allergens: Avoided,

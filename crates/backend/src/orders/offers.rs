@@ -17,10 +17,6 @@ use crate::kitchens::directory::Listing;
 
 /// Like `check_menu`. For a kitchen that reports no menu, also checks the recipes that it has last quoted.
 pub(super) fn check_offers(wanted: &Wanted<'_>, kitchen: &Listing<'_>) -> Result<(), Exclusion> {
-    let mut notes = wanted.items.iter().map(|item| item.note.as_str()).chain([wanted.note]);
-    if notes.any(|note| kitchen.find_rules().validate_note(note).is_err()) {
-        return Err(Exclusion::TooOld);
-    }
     let quoted = Some(&kitchen.row.menu).filter(|quoted| kitchen.report.menu.is_empty() && !quoted.is_empty());
     let mut recipes = wanted.items.iter().map(|item| Id::from(&item.recipe));
     match quoted.and_then(|quoted| recipes.find(|recipe| !quoted.contains(recipe))) {
@@ -31,8 +27,9 @@ pub(super) fn check_offers(wanted: &Wanted<'_>, kitchen: &Listing<'_>) -> Result
 
 /// Checks that a kitchen offers all items, and that none of them is sold out.
 pub(crate) fn check_menu(wanted: &Wanted<'_>, report: &Report) -> Result<(), Exclusion> {
+    // Without a menu, only the quotes say what the kitchen makes.
     if report.menu.is_empty() {
-        return if is_plain_order(wanted.items, wanted.note) { Ok(()) } else { Err(Exclusion::TooOld) };
+        return if is_plain_order(wanted.items, wanted.note) { Ok(()) } else { Err(Exclusion::NotReported) };
     }
     let mut counts = BTreeMap::new();
     for item in wanted.items {

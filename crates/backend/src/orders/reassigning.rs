@@ -127,7 +127,6 @@ fn judge_refusal(error: &PlaceError, row: &OrderRow) -> Option<(Failure, String)
         PlaceError::NoKitchen(_)
         | PlaceError::FullyBooked
         | PlaceError::AllergenConflict(_)
-        | PlaceError::NoAllergies
         | PlaceError::TooLate { .. }
         | PlaceError::BadId(_)
         | PlaceError::BadTime(_)

@@ -75,9 +75,6 @@ pub enum PlaceError {
     /// Dishes conflict with the guest's allergy in every kitchen that could make them. Contains the conflicts.
     #[error("{CONFLICT}{0}{ADVICE}")]
     AllergenConflict(String),
-    /// Every kitchen that could make the order would drop its allergy.
-    #[error("the kitchen must be upgraded before it can record an allergy: order from its staff instead")]
-    NoAllergies,
 }
 
 /// Why an order was not cancelled.

@@ -117,9 +117,6 @@ fn score(wanted: &Wanted<'_>, candidate: &Candidate<'_>) -> Result<Numbers, Excl
     if wanted.returned_by == Some(candidate.id) {
         return Err(Exclusion::Returned);
     }
-    if wanted.due_wall.is_some() && candidate.report.bookings.is_none() {
-        return Err(Exclusion::NoBookings);
-    }
     super::offers::check_menu(wanted, candidate.report)?;
     let QuoteMs { p50_ms: ready_p50_ms, p95_ms: ready_ms } =
         estimate(wanted.items, candidate.report, candidate.unreported_pizzas)?;

@@ -100,11 +100,11 @@ pub(super) fn check_kitchen<'a>(
     if kitchen.row.report.is_none() {
         return Err(Exclusion::NotReported);
     }
+    if kitchen.is_outdated() {
+        return Err(Exclusion::Outdated);
+    }
     check_hours(demand, kitchen, setting.wall)?;
     super::offers::check_offers(&demand.to_wanted(setting), kitchen)?;
-    if !kitchen.find_rules().knows_allergies() && !demand.to_allergy().avoid.is_empty() {
-        return Err(Exclusion::NoAllergies);
-    }
     if demand.returns.excludes(kitchen.id()) {
         return Err(Exclusion::Refused);
     }
@@ -166,26 +166,12 @@ fn check_state(demand: &Demand<'_>, kitchen: &Listing<'_>, wall: u64) -> Result<
     let is_later = demand.body.ready_wall().is_some_and(is_far);
     let may_return = || !is_open() || wall.saturating_sub(kitchen.row.contact_wall) < SILENCE_MS_MAX;
     match kitchen.state {
-        _ if demand.body.ready_at.is_some() && kitchen.report.bookings.is_none() => Err(Exclusion::NoBookings),
         KitchenState::Normal | KitchenState::Degraded => Ok(()),
-        KitchenState::OutOfOrder if is_later => Ok(()),
-        // Under earlier rules, a draining kitchen would hand the order back.
-        KitchenState::Draining if is_later && kitchen.supports_due_times() => Ok(()),
+        KitchenState::OutOfOrder | KitchenState::Draining if is_later => Ok(()),
         KitchenState::Unreachable if is_later && !demand.needs_contact && may_return() => Ok(()),
         KitchenState::OutOfOrder => Err(Exclusion::OutOfOrder),
         KitchenState::Draining => Err(Exclusion::Draining),
         KitchenState::Unreachable => Err(Exclusion::Unreachable),
         KitchenState::Unknown | KitchenState::Closed => Err(Exclusion::NotReported),
-    }
-}
-
-impl Listing<'_> {
-    fn supports_due_times(&self) -> bool {
-        self.find_rules().judges_orders_by_due_time()
-    }
-
-    /// Returns the kitchen's rules version. A release that reports none counts as the oldest.
-    pub(crate) fn find_rules(&self) -> brigade_kitchen::Rules {
-        self.report.rules.map(brigade_kitchen::Rules).unwrap_or_default()
     }
 }

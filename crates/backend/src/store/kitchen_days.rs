@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use sqlx::{AnyConnection, AssertSqlSafe};
 
 use brigade_protocol::Id;
-use brigade_protocol::envelope::PastDays;
+use brigade_protocol::exchange::PastDays;
 use brigade_types::figures::DayFigures;
 
 use super::{Error, Store, id, int, number, text};

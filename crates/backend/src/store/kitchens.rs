@@ -79,7 +79,7 @@ pub struct KitchenRow {
     pub(crate) erasures: super::Erasures,
 }
 
-/// The column `report`. A release that does not know `health` ignores it.
+/// The column `report`.
 #[derive(serde::Serialize)]
 pub(crate) struct StoredReport<'a> {
     #[serde(flatten)]
@@ -289,15 +289,16 @@ pub async fn lock_at_beat(connection: &mut AnyConnection, kitchen: &Id, beat: u6
     Ok(done.rows_affected() == 1)
 }
 
-/// Stores the results of an exchange: cursors, report and configuration. The row is already locked by `increment_beat`.
-pub async fn save_kitchen(connection: &mut AnyConnection, row: &KitchenRow) -> Result<(), Error> {
-    let sql = "UPDATE kitchens SET stamp = $1, series = $2, cursor = $3, logs_cursor = $4, report = $5, menu = $6, \
-               configuration = $7, configuration_refused = $8, catalogue = '', report_update = '' WHERE id = $9";
-    let report = row.report.as_ref().map(to_json).unwrap_or_default();
-    let query =
-        sqlx::query(sql).bind(int(row.stamp)).bind(&row.series).bind(int(row.cursor)).bind(int(row.logs_cursor));
-    let query = query.bind(report).bind(to_json(&row.menu)).bind(int(row.configuration));
-    let query = query.bind(&row.configuration_refused).bind(row.registration.id.as_str());
-    query.execute(connection).await?;
+/// Replaces the report without counting an exchange, unless the row has changed since `stamp`. The kitchen must then send a full report.
+pub(crate) async fn replace_report(
+    connection: &mut AnyConnection,
+    kitchen: &Id,
+    stamp: u64,
+    report: &Report,
+    health: &KitchenHealth,
+) -> Result<(), Error> {
+    let sql = "UPDATE kitchens SET report = $1, report_update = '', catalogue = '', stamp = stamp + 1 WHERE id = $2 AND stamp = $3";
+    let report = to_json(&StoredReport { report, health: Some(health) });
+    sqlx::query(sql).bind(report).bind(kitchen.as_str()).bind(int(stamp)).execute(connection).await?;
     Ok(())
 }

@@ -138,7 +138,7 @@ pub(super) async fn delete_old_batches(connection: &mut AnyConnection, before_wa
 }
 
 /// Deletes the batches that meet a condition on `seq`, with their subjects, and returns their number.
-pub(super) async fn delete_batches(connection: &mut AnyConnection, condition: &str, wall: u64) -> Result<u64, Error> {
+async fn delete_batches(connection: &mut AnyConnection, condition: &str, wall: u64) -> Result<u64, Error> {
     let delete =
         |table: &str| sqlx::query(AssertSqlSafe(format!("DELETE FROM {table} WHERE {condition}"))).bind(int(wall));
     delete("log_subjects").execute(&mut *connection).await?;

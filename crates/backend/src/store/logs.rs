@@ -1,6 +1,6 @@
 //! Log lines reported by kitchens. They are stored for people to read; the backend does not act on them.
 //!
-//! New lines go to `log_batches`. The table `logs` has a row for each line that an earlier release stored, or must be able to read.
+//! New lines go to `log_batches`. The table `logs` has a row for each line that an earlier release stored.
 
 use serde::Deserialize;
 use sqlx::any::AnyRow;
@@ -9,7 +9,7 @@ use sqlx::{AnyConnection, AssertSqlSafe};
 use brigade_protocol::Id;
 use brigade_protocol::exchange::LogLine;
 
-use super::log_batches::{Batch, LINES_MAX, delete_batches};
+use super::log_batches::{Batch, LINES_MAX};
 use super::selection::select_range;
 use super::{Error, Store, id, int, number, text};
 
@@ -94,27 +94,4 @@ pub async fn add_logs(
         Batch::pack(lines).insert(connection, kitchen, wall).await?;
     }
     Ok(())
-}
-
-/// Stores a row for each line, because an instance of an earlier release reads no batches. Only for PostgreSQL.
-pub(crate) async fn add_log_rows(
-    connection: &mut AnyConnection,
-    kitchen: &Id,
-    lines: &[&LogLine],
-    wall: u64,
-) -> Result<(), Error> {
-    let sql = "INSERT INTO logs (kitchen, received_wall, position, wall, event, order_id, device, line) \
-               SELECT $1, $2, CAST(value ->> 0 AS BIGINT), CAST(value ->> 1 AS BIGINT), value ->> 2, value ->> 3, value ->> 4, value ->> 5 \
-               FROM json_array_elements(CAST($3 AS json))";
-    sqlx::query(sql).bind(kitchen.as_str()).bind(int(wall)).bind(Batch::pack(lines).lines).execute(connection).await?;
-    Ok(())
-}
-
-/// Deletes old log lines. Returns the number of rows, each of which is a line or a batch.
-pub async fn prune_logs(connection: &mut AnyConnection, before_wall: u64) -> Result<u64, Error> {
-    let due = "seq IN (SELECT seq FROM log_batches WHERE received_wall < $1)";
-    let batches = delete_batches(connection, due, before_wall).await?;
-    let done =
-        sqlx::query("DELETE FROM logs WHERE received_wall < $1").bind(int(before_wall)).execute(connection).await?;
-    Ok(batches + done.rows_affected())
 }

@@ -67,10 +67,9 @@ pub use early_cancellations::{add_early_cancellation, find_early_cancellation};
 pub use error::Error;
 pub use escalations::{Escalation, acknowledge, add_escalation};
 pub use history::HistoryRow;
-pub use kitchens::{
-    Beat, KitchenRow, Mode, Registration, increment_beat, lock_at_beat, put_kitchen, retire_kitchen, save_kitchen,
-};
-pub use logs::{LogFilter, StoredLine, add_logs, prune_logs};
+pub(crate) use kitchens::replace_report;
+pub use kitchens::{Beat, KitchenRow, Mode, Registration, increment_beat, lock_at_beat, put_kitchen, retire_kitchen};
+pub use logs::{LogFilter, StoredLine, add_logs};
 pub use order_lists::OrderFilter;
 pub use orders::{
     Change, NewOrder, OrderRow, amend_order, change_order, insert_order, list_open_orders, lock_order, order_in,
@@ -97,7 +96,6 @@ pub(crate) use kitchens::StoredReport;
 pub(crate) use kitchens::{kitchen_in, lock_kitchen, rename_kitchen};
 pub(crate) use late_edits::{ActiveOrders, list_active_orders, list_edited_ready_orders};
 pub(crate) use ledger::{Ledger, ReportRow, Silence, open_ledger, save_ledger, sight_kitchens};
-pub(crate) use logs::add_log_rows;
 pub(crate) use orders::{
     add_order, change_own_order, claim_order, note_import, save_amendment, save_failure, save_placed_wall, save_returns,
 };

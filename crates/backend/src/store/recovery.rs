@@ -19,19 +19,13 @@ const VERSIONS_SKIPPED: u64 = 1_000;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct BackendState {
     pub receipt_key: String,
-    /// Time of the last exchange before schema 6, or 0.
-    pub upgraded_wall: u64,
-    /// Time of the last exchange before schema 9, or 0.
-    pub last_upgraded_wall: u64,
     /// Time of the last recovery, or 0. It is also that recovery's ID.
     pub recovered_wall: u64,
 }
 
 pub(crate) async fn state_in(connection: &mut AnyConnection) -> Result<BackendState, Error> {
-    let row = sqlx::query("SELECT * FROM backend_state, last_upgrade").fetch_one(connection).await?;
-    let (upgraded_wall, recovered_wall) = (number(&row, "upgraded_wall")?, number(&row, "recovered_wall")?);
-    let last_upgraded_wall = number(&row, "contact_wall")?;
-    Ok(BackendState { receipt_key: text(&row, "receipt_key")?, upgraded_wall, last_upgraded_wall, recovered_wall })
+    let row = sqlx::query("SELECT receipt_key, recovered_wall FROM backend_state").fetch_one(connection).await?;
+    Ok(BackendState { receipt_key: text(&row, "receipt_key")?, recovered_wall: number(&row, "recovered_wall")? })
 }
 
 impl Store {

@@ -74,13 +74,10 @@ both! {
         assert_eq!(confirmed, json!([["gluten"], { "contains": { "gluten": ["wheat"] } }, null]));
     }
 
-    async fn older_kitchen_gets_recipe_as_cautious_list(site: Site) {
-        let api = &site.first;
-        let mut old = api.register("k1").await;
-        let mut new = open(api, "k2", &[]).await;
-        api.put("/v1/configuration", &json!({ "recipes": { "bianca": build_dish(json!({ "allergens_unconfirmed": true })) } })).await;
-        let receive = async |line: &mut Line| pick_fields(&json!(line.turn(0).await.configuration)["recipes"]["bianca"]);
-        assert_eq!(receive(&mut old).await, json!([["ask-staff", "gluten", "nuts"], null, null]));
-        assert_eq!(receive(&mut new).await, json!([["gluten", "nuts"], describe_traces(), true]));
+    async fn kitchen_gets_recipe_with_details_and_confirmation(site: Site) {
+        let mut line = site.first.register("k1").await;
+        site.first.put("/v1/configuration", &json!({ "recipes": { "bianca": build_dish(json!({ "allergens_unconfirmed": true })) } })).await;
+        let received = pick_fields(&json!(line.turn(0).await.configuration)["recipes"]["bianca"]);
+        assert_eq!(received, json!([["gluten", "nuts"], describe_traces(), true]));
     }
 }

@@ -1,21 +1,18 @@
 //! Tests that an order's allergy decides its kitchen, and stays with the order.
 
-use brigade_protocol::exchange::Progress;
 use serde_json::{Value, from_value, json};
 
 use super::chain::{HOUR, merge, summarize};
 use super::kitchen::id;
-use super::support::{Instance, Line, Site, both, column, wait_for};
+use super::support::{Instance, Line, Site, both, column};
 
 pub const ORDER: &str = "/v1/orders/o1";
 
-/// Makes the kitchen one that keeps allergies. Its margherita has these allergens, and can have walnuts.
+/// Gives the kitchen a menu. Its margherita has these allergens, and can have walnuts.
 pub async fn declare(line: &mut Line, allergens: &[&str]) {
     let options = json!({ "walnuts": { "title": "Walnuts", "allergens": ["nuts"], "quantity_max": 1 }, "onions": { "quantity_max": 1 } });
     let menu = json!({ "margherita": { "title": "Margherita", "allergens": allergens, "options": options }, "funghi": { "allergens": ["milk"] } });
     line.kitchen.report.menu = from_value(menu).unwrap();
-    line.kitchen.report.bookings = Some(Vec::new());
-    line.kitchen.report.rules = Some(10);
     line.turn(0).await;
 }
 
@@ -66,7 +63,7 @@ both! {
 
     async fn unconfirmed_or_undeclared_pizza_conflicts(site: Site) {
         let mut line = site.first.register("k1").await;
-        for allergens in [&["milk", "ask-staff"][..], &[]] {
+        for allergens in [&["milk", "ask-staff"][..], &["ask-staff"]] {
             declare(&mut line, allergens).await;
             assert_eq!(site.first.route("o1", &avoid("nuts")).await, "allergen-conflict");
         }
@@ -103,40 +100,10 @@ both! {
         assert_eq!(json!([allergy["conflicts"][0]["cause"], allergy["accepted"]]), json!(["contains", []]));
     }
 
-    async fn allergy_neither_goes_nor_moves_to_older_kitchen(site: Site) {
-        let api = &site.first;
-        let mut old = open(api, "k1", &["milk"]).await;
-        old.kitchen.report.rules = Some(9);
-        old.turn(0).await;
-        assert_eq!(api.route("o1", &accept(avoid("nuts"))).await, "no-kitchen avoid_allergens");
-        api.place("o2").await;
-        assert_eq!(summarize(api.patch("/v1/orders/o2", &avoid("nuts")).await), "order-state");
-        let _new = open(api, "k2", &["milk"]).await;
-        assert_eq!(api.route("o1", &avoid("nuts")).await, "k2");
-        api.expire_leases(&mut [&mut old]).await;
-        assert_eq!(api.get(ORDER).await["kitchen"], "k2");
-    }
-
-    async fn order_leaves_kitchen_that_has_gone_back_to_older_rules(site: Site) {
-        let api = &site.first;
-        let mut old = open(api, "k1", &["milk"]).await;
-        api.route("o1", &avoid("nuts")).await;
-        old.turn(0).await;
-        old.kitchen.report_progress(&id("o1"), Progress::Starting);
-        old.kitchen.report.rules = Some(9);
-        let mut new = open(api, "k2", &["milk"]).await;
-        old.turn(0).await;
-        assert!(old.kitchen.started.is_empty());
-        wait_for("the move", async || api.get(ORDER).await["kitchen"] == "k2").await;
-        new.turn(0).await;
-        assert_eq!(list_kept(&new), ["nuts"]);
-    }
-
-    async fn request_without_allergies_gets_no_order_with_one(site: Site) {
+    async fn request_with_unknown_allergen_is_refused(site: Site) {
         let line = open(&site.first, "k1", &["milk"]).await;
         site.first.route("o1", &avoid("nuts")).await;
         let mut request = json!(line.kitchen.request());
-        assert_eq!(line.try_send(&id("k1"), &request, 0).await.1["assignments"], json!([]));
         request["allergies"] = json!([{ "order": "o1", "assignment": 1, "allergy": { "avoid": ["garlic"] } }]);
         assert_eq!(line.try_send(&id("k1"), &request, 0).await.0, 422);
     }

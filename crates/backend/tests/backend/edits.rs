@@ -44,15 +44,6 @@ both! {
         assert_eq!(json!([change.items, change.previous]), json!([["margherita"], []]));
     }
 
-    async fn edit_is_refused_if_kitchen_runs_older_rules(site: Site) {
-        let (api, mut line) = (&site.first, site.first.open_kitchen("k1", json!({})).await);
-        line.kitchen.report.rules = None;
-        line.turn(0).await;
-        api.place("o1").await;
-        assert_eq!(summarize(api.patch("/v1/orders/o1", &json!({ "note": "thin" })).await), "order-state");
-        assert_eq!(api.patch("/v1/orders/o1", &json!({ "items": ["funghi"] })).await.0, 202);
-    }
-
     async fn importing_again_edits_order_unless_the_message_is_older(site: Site) {
         let (api, mut line) = (&site.first, site.first.open_kitchen("k1", json!({})).await);
         let first = json!({ "pickupTime": in_hours(5), "_updated": "2027-01-01T10:00:00Z" });

@@ -48,6 +48,7 @@ both! {
         line.turn(0).await;
         line.kitchen.feed.clear();
         line.kitchen.report_progress(&id("o1"), Progress::Ready);
+        assert!(line.turn(0).await.recall.is_some());
         assert_eq!(line.turn(0).await.acknowledged, 2);
         assert_eq!(site.first.get("/v1/orders/o1").await["status"], "READY");
     }
@@ -85,6 +86,7 @@ both! {
     async fn outcome_for_unknown_order_is_acknowledged_and_order_revoked(site: Site) {
         let mut line = site.first.register("k1").await;
         line.kitchen.report_news(order_news("nobody-placed-this", 1, Progress::Ready));
+        assert!(line.turn(0).await.recall.is_some());
         let answer = line.turn(0).await;
         assert_eq!(answer.acknowledged, 1);
         assert_eq!(answer.revoked, [Held { order: id("nobody-placed-this"), assignment: 1 }]);
@@ -95,8 +97,10 @@ both! {
         site.first.place("o1").await;
         let mut other = site.first.register("k2").await;
         line.kitchen.report_news(order_news("o1", 7, Progress::Ready));
+        assert!(line.turn(0).await.recall.is_some());
         assert_eq!(line.turn(0).await.revoked, [Held { order: id("o1"), assignment: 7 }]);
         other.kitchen.report_news(order_news("o1", 1, Progress::Ready));
+        assert!(other.turn(0).await.recall.is_some());
         assert_eq!(other.turn(0).await.revoked, [Held { order: id("o1"), assignment: 1 }]);
         assert_ne!(site.first.status("o1").await, "READY");
     }

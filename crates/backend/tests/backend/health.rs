@@ -20,8 +20,7 @@ async fn report(line: &mut Line, problems: Value) -> Value {
     let nodes =
         json!([{ "node": 1, "state": "leader", "version": "0.6.0" }, { "node": 2, "state": "down", "version": null }]);
     let health = json!({ "problems": problems, "nodes": nodes, "copied_at": null });
-    let mut request = json!(line.kitchen.wrap_request(line.kitchen.request()));
-    request["report"] = json!(line.kitchen.report);
+    let mut request = json!(line.kitchen.request());
     request["health"] = health.clone();
     assert_eq!(line.try_send(&line.kitchen.id, &request, 0).await.0, 200);
     health
@@ -30,8 +29,7 @@ async fn report(line: &mut Line, problems: Value) -> Value {
 /// Reports these rules, and returns the order in the answer.
 async fn report_rules(line: &mut Line, rules: u32, finishable: Option<u32>) -> Value {
     line.kitchen.report.rules = Some(rules);
-    let mut request = json!(line.kitchen.wrap_request(line.kitchen.request()));
-    request["report"] = json!(line.kitchen.report);
+    let mut request = json!(line.kitchen.request());
     request["health"] = json!({ "finishable_rules": finishable });
     line.try_send(&line.kitchen.id, &request, 0).await.1["ordered_rules"].take()
 }
@@ -63,21 +61,21 @@ both! {
     async fn order_to_finish_reaches_ready_kitchens_of_the_group_until_they_have_switched(site: Site) {
         let api = &site.first;
         let mut lines = Vec::new();
-        for (id, group, finishable) in [("ready", "north", Some(11)), ("busy", "north", None), ("far", "south", Some(11))] {
+        for (id, group, finishable) in [("ready", "north", Some(12)), ("busy", "north", None), ("far", "south", Some(12))] {
             let mut line = api.register(id).await;
             api.call(&api.root, Method::PATCH, &format!("/v1/kitchens/{id}"), Some(&json!({ "groups": [group] }))).await;
-            assert_eq!(report_rules(&mut line, 10, finishable).await, Value::Null);
+            assert_eq!(report_rules(&mut line, 11, finishable).await, Value::Null);
             lines.push((line, finishable));
         }
         let finish = async |body: Value| api.call(&api.root, Method::POST, "/v1/kitchen-upgrades/finish", Some(&body)).await;
         assert_eq!([finish(json!({})).await.0, finish(json!({ "group": "west" })).await.0], [422, 422]);
-        let orders = json!([{ "kitchen": "busy", "rules": null }, { "kitchen": "ready", "rules": 11 }]);
+        let orders = json!([{ "kitchen": "busy", "rules": null }, { "kitchen": "ready", "rules": 12 }]);
         assert_eq!(finish(json!({ "group": "north" })).await.1["items"], orders);
-        for ((line, finishable), order) in lines.iter_mut().zip([json!(11), Value::Null, Value::Null]) {
-            assert_eq!(report_rules(line, 10, *finishable).await, order);
+        for ((line, finishable), order) in lines.iter_mut().zip([json!(12), Value::Null, Value::Null]) {
+            assert_eq!(report_rules(line, 11, *finishable).await, order);
         }
-        assert_eq!(report_rules(&mut lines[0].0, 11, None).await, Value::Null);
-        assert_eq!(report_rules(&mut lines[0].0, 10, Some(11)).await, Value::Null, "a restored kitchen needs a new order");
+        assert_eq!(report_rules(&mut lines[0].0, 12, None).await, Value::Null);
+        assert_eq!(report_rules(&mut lines[0].0, 11, Some(12)).await, Value::Null, "a restored kitchen needs a new order");
     }
 
     async fn problems_and_nodes_are_stored_and_shown_until_a_report_lacks_them(site: Site) {

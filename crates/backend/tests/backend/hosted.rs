@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use brigade_backend::Options;
 use brigade_backend::store::{self, Store};
 use brigade_net::tls::authority::Authority;
-use brigade_protocol::exchange::EXCHANGE_REVISION;
 use brigade_testkit::link::Link;
 use brigade_testkit::postgres_server::{Server, url_at};
 use futures::future::join_all;
@@ -77,7 +76,6 @@ async fn standby_is_not_ready_until_promoted_and_then_gets_missed_orders_back() 
     let (link, replication) = (Link::to(&primary.address()).await, Link::to(&primary.address()).await);
     let site = Site::on(url_at(link.port), impatient()).await;
     let (api, mut line) = (&site.first, site.first.register("k1").await);
-    line.kitchen.revision = EXCHANGE_REVISION;
     let standby = primary.start_standby(replication.port);
     replication.cut();
     api.place("missed").await;

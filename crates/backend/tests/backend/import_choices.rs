@@ -105,7 +105,7 @@ fn error_names_field_or_event() {
 both! {
     async fn pickup_time_becomes_promise_or_schedule(site: Site) {
         let api = &site.first;
-        let mut line = api.register("k1").await;
+        api.register("k1").await;
         let send = async |minutes: i64, is_asap: bool| {
             let time = rfc3339(wall_ms().saturating_add_signed(minutes * 60_000));
             let items = json!([{ "plu": "MARGHERITA", "quantity": 1 }]);
@@ -115,9 +115,6 @@ both! {
             Some((row.body.ready_at.is_some(), row.body.promise_ms.div_ceil(300_000) * 5))
         };
         assert_eq!(send(15, true).await, Some((false, 15)));
-        assert_eq!(send(25, false).await, Some((false, 25)), "this kitchen is too old to schedule orders");
-        line.kitchen.report.bookings = Some(Vec::new());
-        line.turn(0).await;
         assert_eq!(send(29, false).await, Some((true, 30)));
         assert_eq!(send(-45, false).await, Some((false, 10)));
         assert_eq!(send(-600, false).await, None);

@@ -4,7 +4,7 @@ use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
 
 use brigade_backend::Options;
-use brigade_protocol::exchange::{EXCHANGE_REVISION, LogLine};
+use brigade_protocol::exchange::LogLine;
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -68,8 +68,6 @@ async fn old_and_new_instance_share_database() {
     let token = call(&old.1, Method::PUT, "/v1/kitchens/k1", json!({})).await["token"].as_str().unwrap().to_owned();
     let (mut line, mut logged) =
         (Line { kitchen: FakeKitchen::new("k1"), token, url: old.1.clone(), http: plain() }, 0);
-    line.kitchen.revision = EXCHANGE_REVISION;
-    (line.kitchen.report.bookings, line.kitchen.report.rules) = (Some(Vec::new()), Some(8));
     line.turn(0).await;
     cook(&mut line, [&old.1, &old.1], "before", &mut logged).await;
 

@@ -16,7 +16,7 @@ async fn place(api: &Instance) -> Line {
     line
 }
 
-/// Adds an allergen in the kitchen, without an outcome. An instance of an earlier release may have acknowledged that.
+/// Adds an allergen in the kitchen, without an outcome.
 fn add_in_kitchen(line: &mut Line, allergen: &str) {
     line.kitchen.allergies.entry(id("o1")).or_default().avoid.insert(allergen.parse().unwrap());
 }
@@ -115,7 +115,10 @@ both! {
         let mut request = json!(other.kitchen.request());
         request["held"] = json!([{ "order": "o1", "assignment": 1 }]);
         request["allergies"] = json!([{ "order": "o1", "assignment": 1, "allergy": { "avoid": ["nuts"] } }]);
-        assert_eq!(other.try_send(&id("k2"), &request, 0).await.0, 200);
+        let recall = other.try_send(&id("k2"), &request, 0).await.1["recall"].take();
+        request["recalled"] = json!({ "recall": recall, "orders": [] });
+        let (status, answer) = other.try_send(&id("k2"), &request, 0).await;
+        assert_eq!((status.as_u16(), &answer["recall"]), (200, &Value::Null));
         assert_eq!(read_delivery(&site.first).await, json!([null, null, null]));
     }
 

@@ -26,6 +26,7 @@ mod menu_document;
 mod operating;
 mod order_changes;
 mod orders;
+mod outdated;
 mod overload;
 mod polling;
 mod promises;

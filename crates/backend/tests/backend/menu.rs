@@ -69,7 +69,6 @@ both! {
             assert_eq!(route(&site, &format!("o{n}"), items.clone()).await, "k1");
         }
         assert_eq!([line.turn(0).await.assignments.len(), line.turn(0).await.assignments.len()], [9, 3]);
-        line.kitchen.report.bookings = Some(Vec::new());
         line.turn(0).await;
         let fewer = json!({ "items": items.as_array().unwrap().split_at(1).1 });
         for n in 0..12 {

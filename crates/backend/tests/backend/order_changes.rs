@@ -50,10 +50,8 @@ async fn answer_change(line: &mut Line, answered: u64, item: &str, refusal: Opti
 }
 
 both! {
-    async fn order_for_later_goes_to_upgraded_kitchen_with_room(site: Site) {
+    async fn order_for_later_goes_to_kitchen_with_room(site: Site) {
         let due_at = wall_ms() + 3 * DAY;
-        site.first.register("old").await;
-        assert_eq!(book(&site, "o0", due_at).await, 503);
         register(&site, "booked", &[Booking { due_at, pizzas: 20 }]).await;
         let mut free = register(&site, "free", &[]).await;
         let mut statuses = join_all(["o1", "o2", "o3"].map(|order| book(&site, order, due_at))).await;
@@ -134,6 +132,7 @@ both! {
         answer_change(&mut line, number, "funghi", None).await;
         let mut request = line.kitchen.request();
         request.series = id("restored");
+        request.first = 1;
         let change = line.send(&request, 0).await.changes.remove(0);
         assert_eq!(json!([change.number, change.items]), json!([number + 1, ["funghi"]]));
     }

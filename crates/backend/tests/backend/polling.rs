@@ -13,6 +13,7 @@ use serde_json::json;
 use tokio::sync::Notify;
 
 use super::kitchen::{FakeKitchen, id};
+use super::outdated::{OLD_RULES, list_causes};
 use super::support::{Instance, Kind, Site, both, wait_for};
 
 /// A kitchen's leader, as seen by the backend.
@@ -91,6 +92,20 @@ both! {
         assert_eq!(site.first.place("o1").await.0, StatusCode::CREATED);
         wait_for("the order to be ready", || async { site.first.status("o1").await == "READY" }).await;
         assert_eq!(leader.kitchen.lock().unwrap().started.len(), 1);
+    }
+
+    async fn outdated_polled_kitchen_gets_no_order_until_upgraded(site: Site) {
+        let (leader, url) = start("k1").await;
+        let rules = std::mem::replace(&mut leader.kitchen.lock().unwrap().report.rules, OLD_RULES);
+        register(&site.first, "k1", &url).await;
+        wait_for("the refusal", async || list_causes(&site.first, "k1").await == ["outdated"]).await;
+        assert_eq!(site.first.place("o1").await.0, StatusCode::SERVICE_UNAVAILABLE);
+        assert_eq!(leader.kitchen.lock().unwrap().lease_until, 0);
+
+        leader.kitchen.lock().unwrap().report.rules = rules;
+        wait_for("the end of the problem", async || list_causes(&site.first, "k1").await.is_empty()).await;
+        assert_eq!(site.first.place("o1").await.0, StatusCode::CREATED);
+        wait_for("the order to be ready", async || site.first.status("o1").await == "READY").await;
     }
 
     async fn unreachable_polled_kitchen_keeps_order_until_lease_expires(site: Site) {

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use brigade_protocol::exchange::{EXCHANGE_REVISION, LogLine};
+use brigade_protocol::exchange::LogLine;
 use serde_json::json;
 
 use super::support::{Instance, Line, Site, both, column};
@@ -14,7 +14,6 @@ fn add_line(line: &mut Line, index: u64) {
 /// Returns a kitchen that is cooking order o1, and has nothing to report.
 async fn start_cooking(api: &Instance) -> Line {
     let mut line = api.register("k1").await;
-    line.kitchen.revision = EXCHANGE_REVISION;
     api.place("o1").await;
     line.turn(0).await;
     line.kitchen.work();

@@ -2,7 +2,7 @@
 
 use brigade_backend::Options;
 use brigade_backend::store::{self, BackupError};
-use brigade_protocol::exchange::{EXCHANGE_REVISION, Held, LogLine, News, Progress};
+use brigade_protocol::exchange::{Held, LogLine, News, Progress};
 use brigade_protocol::recall::RecallPage;
 use brigade_testkit::postgres_server::Server;
 use serde_json::json;
@@ -39,8 +39,7 @@ macro_rules! scenes {
 
 impl Scene {
     async fn open(site: Site, server: Option<Server>) -> Self {
-        let (mut one, mut two) = (site.first.register("k1").await, site.first.register("k2").await);
-        (one.kitchen.revision, two.kitchen.revision) = (EXCHANGE_REVISION, EXCHANGE_REVISION);
+        let (one, mut two) = (site.first.register("k1").await, site.first.register("k2").await);
         two.kitchen.report.quotes.values_mut().for_each(|quote| quote.p95_ms += 600_000);
         two.turn(0).await;
         let scene = Self { site, server, one, two };
@@ -286,11 +285,11 @@ scenes! {
         assert_eq!(notes, [("known", Some("no nuts")), ("lost", Some("no nuts"))]);
     }
 
-    async fn open_order_of_older_kitchen_is_kept_for_shop_that_resends_it(scene) {
-        scene.one.kitchen.revision = 0;
+    async fn open_order_without_receipt_is_kept_for_shop_that_resends_it(scene) {
         scene.api().place("o1").await;
         scene.one.turn(0).await;
         scene.one.turn(0).await;
+        scene.one.kitchen.orders.values_mut().for_each(|order| order.receipt.clear());
         scene.restore().await;
         scene.check_in().await;
         assert_eq!(scene.one.kitchen.revoked, []);

@@ -1,6 +1,5 @@
 //! Tests instances that live for one request each.
 
-use brigade_protocol::exchange::EXCHANGE_REVISION;
 use serde_json::json;
 
 use super::support::{Kind, Site, wait_for};
@@ -12,7 +11,6 @@ async fn database_times_lease_so_that_order_moves_although_no_instance_lives_tha
     site.first = site.another().await;
     let (mut one, mut two) = (site.first.register("k1").await, site.first.register("k2").await);
     two.kitchen.report.quotes.values_mut().for_each(|quote| quote.p95_ms += 600_000);
-    (one.kitchen.revision, two.kitchen.revision) = (EXCHANGE_REVISION, EXCHANGE_REVISION);
     assert_eq!(two.turn(30_000).await.poll_after_ms, Some(2_000));
     assert_eq!(site.another().await.place("o1").await.1["kitchen"], "k1");
     one.turn(0).await;

@@ -9,7 +9,6 @@ use brigade_backend::store::{AuditEntry, Holder, Role};
 use brigade_backend::{Backend, NewToken, Options};
 use brigade_net::tls::Dialer;
 use brigade_protocol::Id;
-use brigade_protocol::envelope::AnswerEnvelope;
 use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
 use brigade_web::{Limits, serve};
 use reqwest::{Method, StatusCode};
@@ -296,30 +295,21 @@ impl Line {
 
     /// Performs one exchange with the backend.
     pub async fn turn(&mut self, wait_ms: u64) -> ExchangeAnswer {
-        self.exchange(wait_ms).await.message
+        let answer = self.send(&self.kitchen.request(), wait_ms).await;
+        self.kitchen.receive(&answer);
+        answer
     }
 
     /// Fetches the pending changes, and reports that they are carried out or refused.
     pub async fn answer_changes(&mut self, refusal: Option<&str>) {
-        let answer = self.exchange(0).await;
+        let answer = self.turn(0).await;
         assert!(!answer.changes.is_empty(), "no change is pending");
         self.kitchen.answer_changes(&answer, refusal);
         self.turn(0).await;
     }
 
-    async fn exchange(&mut self, wait_ms: u64) -> AnswerEnvelope {
-        let answer = self.send_envelope(self.kitchen.request(), wait_ms).await;
-        self.kitchen.receive_envelope(&answer);
-        answer
-    }
-
     /// Sends a request to the backend and returns the response. The simulated kitchen does not see the response.
     pub async fn send(&self, request: &ExchangeRequest, wait_ms: u64) -> ExchangeAnswer {
-        self.send_envelope(request.clone(), wait_ms).await.message
-    }
-
-    async fn send_envelope(&self, request: ExchangeRequest, wait_ms: u64) -> AnswerEnvelope {
-        let request = self.kitchen.wrap_request(request);
         let (status, body) = self.try_send(&self.kitchen.id, &serde_json::to_value(request).unwrap(), wait_ms).await;
         assert_eq!(status, StatusCode::OK, "{body}");
         serde_json::from_value(body).unwrap()

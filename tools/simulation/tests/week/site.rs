@@ -11,8 +11,7 @@ use brigade_controller::leader::backend_sync::recall::{OrderRecords, read_page};
 use brigade_controller::leader::backend_sync::request::RequestContent;
 use brigade_controller::leader::backend_sync::{answer, request};
 use brigade_kitchen::{BusinessDay, Command, DeviceKind, Job, Order, Reply};
-use brigade_protocol::envelope::RequestEnvelope;
-use brigade_protocol::exchange::{EXCHANGE_REVISION, ExchangeAnswer, LogLine};
+use brigade_protocol::exchange::{ExchangeAnswer, LogLine};
 use brigade_protocol::recall::Recall;
 use brigade_simulate::{Backup, Plan, SteppedKitchen};
 use serde_json::{from_value, json};
@@ -116,18 +115,17 @@ impl<'a> Site<'a> {
             if !self.has_news && kitchen.feed().next().is_none() && wall < self.called_at + CALL_MS {
                 return;
             }
-            let mut asked = RequestEnvelope::new(request::of(kitchen, now, RequestContent::Outcomes), None);
+            let mut asked = request::of(kitchen, now, RequestContent::Outcomes);
             asked.wall = Some(wall);
             asked.days = request::list_past_days(kitchen);
             asked.report = Some(request::report(kitchen));
-            (asked.revision, asked.recalled) =
-                (EXCHANGE_REVISION, self.recall.map(|recall| read_page(self, recall, wall).unwrap()));
+            asked.recalled = self.recall.map(|recall| read_page(self, recall, wall).unwrap());
             if !asked.outcomes.is_empty() {
                 // The backend infers from the last log line which orders it may have missed.
                 let (index, event, text) = (kitchen.meta().index, "line".to_owned(), String::new());
                 asked.logs.push(LogLine { index, wall, event, order: None, device: None, text });
             }
-            let answered = backend.exchange_envelopes(&id, &asked, Waiting::No).await.unwrap();
+            let answered = backend.exchange(&id, &asked, Waiting::No).await.unwrap();
             assert!(answered.acknowledged <= kitchen.meta().feed_last, "the kitchen would ignore {answered:?}");
             self.follow(&answered, wall, record);
             record.calls.insert((self.index, wall));

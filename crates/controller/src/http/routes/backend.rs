@@ -10,11 +10,10 @@ use serde::Deserialize;
 use tokio::time::{Instant, timeout_at};
 use utoipa::IntoParams;
 
-use crate::leader::backend_sync::answer::{Error as AnswerError, follow_envelope};
+use crate::leader::backend_sync::answer::{Error as AnswerError, follow_answer};
 use crate::leader::backend_sync::request::{self, RequestContent};
 use crate::leader::backend_sync::{ChangeLimits, contact, lines, overview, recall};
-use brigade_protocol::envelope::{AnswerEnvelope, RequestEnvelope};
-use brigade_protocol::exchange::{EXCHANGE_VERSION, Report};
+use brigade_protocol::exchange::{EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest, Report};
 
 use crate::http::access::Caller;
 use crate::http::extract::{Json, Query};
@@ -60,7 +59,7 @@ pub struct Wait {
     operation_id = "read_exchange_request",
     tag = "backend",
     params(Wait),
-    responses((status = 200, body = RequestEnvelope, description = "The kitchen's report. See docs/orders/exchange.md.")),
+    responses((status = 200, body = ExchangeRequest, description = "The kitchen's report. See docs/orders/exchange.md.")),
     extensions(("x-problems" = json!([
         Kind::NotPolled, Kind::TooLarge, Kind::NoLeader, Kind::NoQuorum, Kind::OutcomeUnknown, Kind::Stopping,
     ]))),
@@ -69,7 +68,7 @@ pub async fn ask(
     State(api): State<Api>,
     caller: Caller,
     Query(wait): Query<Wait>,
-) -> Result<axum::Json<RequestEnvelope>, Problem> {
+) -> Result<axum::Json<ExchangeRequest>, Problem> {
     change_limits(&api)?;
     let _share = crate::http::state::shares::take(&api.0.shares, &caller)?;
     let until = Instant::now() + Duration::from_millis(wait.wait_ms.min(WAIT_MS_MAX));
@@ -91,7 +90,7 @@ pub async fn ask(
     let mut asked = api.node().with_kitchen(|kitchen| {
         let overview = Some(overview::describe_kitchen(kitchen, headline));
         let report = Report { overview, ..request::report_with_forecasts(kitchen, now, &api.0.forecasts) };
-        let mut request = request::build_envelope(kitchen, now, RequestContent::Outcomes);
+        let mut request = request::build_with_guests(kitchen, now, RequestContent::Outcomes);
         request.report = Some(request::admit_standstill(report, kitchen, &replica));
         request.logs = logs;
         request.days = request::list_past_days(kitchen);
@@ -111,14 +110,14 @@ pub async fn ask(
     path = "/v1/backend/exchange",
     operation_id = "put_exchange_answer",
     tag = "backend",
-    request_body = AnswerEnvelope,
+    request_body = ExchangeAnswer,
     responses((status = 204, description = "The kitchen has processed the answer.")),
     extensions(("x-problems" = json!([Kind::NotPolled]))),
 )]
 pub async fn answer(
     State(api): State<Api>,
     requester: Requester,
-    Json(answer): Json<AnswerEnvelope>,
+    Json(answer): Json<ExchangeAnswer>,
 ) -> Result<StatusCode, Problem> {
     if answer.v != EXCHANGE_VERSION {
         let detail = format!("v is {}: this release supports version {EXCHANGE_VERSION}", answer.v);
@@ -126,7 +125,7 @@ pub async fn answer(
     }
     let (epoch, recall) = (api.node().with_kitchen(brigade_kitchen::Kitchen::epoch), answer.recall);
     let ordered_rules = answer.ordered_rules;
-    follow_envelope(api.node(), epoch, change_limits(&api)?, &requester.context_from_headers()?, answer).await?;
+    follow_answer(api.node(), epoch, change_limits(&api)?, &requester.context_from_headers()?, answer).await?;
     api.0.status.send_modify(|status| {
         contact::note_answer(status, recall);
         contact::note_order(status, ordered_rules);

@@ -70,10 +70,10 @@ fn describe_health(api: &Api, replica: &ReplicaFacts, problems: Option<Vec<Kitch
         node
     };
     let copy = api.0.upkeep.as_ref().and_then(|upkeep| upkeep.find_newest_copy());
-    let mut health = KitchenHealth::default();
-    health.problems = problems;
-    health.nodes = api.node().peers().into_keys().map(describe_node).collect();
-    health.copied_at = copy.map(|copy| brigade_web::rfc3339(copy.wall));
-    health.finishable_rules = api.0.upkeep.as_ref().and_then(|upkeep| Some(upkeep.find_orderable_rules()?.0));
-    health
+    KitchenHealth {
+        problems,
+        nodes: api.node().peers().into_keys().map(describe_node).collect(),
+        copied_at: copy.map(|copy| brigade_web::rfc3339(copy.wall)),
+        finishable_rules: api.0.upkeep.as_ref().and_then(|upkeep| Some(upkeep.find_orderable_rules()?.0)),
+    }
 }

@@ -11,8 +11,8 @@ use brigade_kitchen::feed::News;
 use brigade_kitchen::text::escape_controls;
 use brigade_kitchen::{AssignedOrder, AuditContext, BackendAnswer, Command, Epoch, Kitchen, Millis, OrderId, Reply};
 use brigade_protocol::Id;
-use brigade_protocol::envelope::{AnswerEnvelope, OrderAllergy, OrderHandover};
 use brigade_protocol::exchange::{Configuration, ExchangeAnswer, Held};
+use brigade_protocol::guests::OrderHandover;
 use brigade_protocol::recall::RECEIPT_BYTES_MAX;
 use brigade_replica::RaftNode;
 
@@ -70,31 +70,19 @@ pub struct ChangeLimits {
 
 /// Applies a response from the backend. `epoch` is the epoch of the node in charge. The `asked` parameter identifies the requester in the
 /// audit log.
-pub async fn follow_answer(
+pub(crate) async fn follow_answer(
     node: &RaftNode,
     epoch: Epoch,
     change_limits: ChangeLimits,
     asked: &AuditContext,
     answer: ExchangeAnswer,
 ) -> Result<(), Error> {
-    follow_envelope(node, epoch, change_limits, asked, AnswerEnvelope::new(answer, Vec::new())).await
-}
-
-/// Like `follow_answer`, with the allergies of the orders.
-pub(crate) async fn follow_envelope(
-    node: &RaftNode,
-    epoch: Epoch,
-    change_limits: ChangeLimits,
-    asked: &AuditContext,
-    answer: AnswerEnvelope,
-) -> Result<(), Error> {
     let now = node.now();
     if answer.as_of > now {
         return Err(Error::FromTheFuture { as_of: answer.as_of, now });
     }
     node.with_kitchen(|kitchen| check(kitchen, &answer))?;
-    let mut plan =
-        node.with_kitchen(|kitchen| plan_with_allergies(kitchen, &answer, &answer.allergies, change_limits.margin_ms));
+    let mut plan = node.with_kitchen(|kitchen| plan(kitchen, &answer, change_limits.margin_ms));
     if node.with_kitchen(|kitchen| kitchen.rules().keeps_handovers()) {
         for order in &mut plan.orders {
             order.handover = OrderHandover::find(answer.handovers.as_deref(), &super::request::id(&order.id));
@@ -162,15 +150,6 @@ fn check(kitchen: &Kitchen, answer: &ExchangeAnswer) -> Result<(), Error> {
 
 /// Returns the commands needed to apply a backend response to this kitchen.
 pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Plan {
-    plan_with_allergies(kitchen, answer, &[], margin_ms)
-}
-
-fn plan_with_allergies(
-    kitchen: &Kitchen,
-    answer: &ExchangeAnswer,
-    allergies: &[OrderAllergy],
-    margin_ms: Millis,
-) -> Plan {
     let is_here = |order: &Id, assignment: u64| {
         order_id(order).and_then(|id| kitchen.order(&id)).is_some_and(|o| o.is_assigned(assignment))
     };
@@ -192,7 +171,7 @@ fn plan_with_allergies(
     let orders: Vec<AssignedOrder> = assigned
         .filter_map(|a| {
             let (id, items, note) = (order_id(&a.order)?, a.items.clone(), a.note.clone());
-            let allergy = super::changes::find_allergy(kitchen, allergies, &a.order, a.assignment);
+            let allergy = super::changes::find_allergy(kitchen, &answer.allergies, &a.order, a.assignment);
             // The order must not be made without its allergy. The backend takes it back.
             if !allergy.is_empty() && !kitchen.rules().knows_allergies() {
                 return None;
@@ -227,7 +206,7 @@ fn plan_with_allergies(
         answer.changes.iter().filter(|change| orders.iter().all(|new| new.id.as_str() != change.order.as_str()));
     Plan {
         configuration: configuration.map(list_steps).unwrap_or_default(),
-        changes: changes.filter_map(|change| plan_change(kitchen, change, allergies)).collect(),
+        changes: changes.filter_map(|change| plan_change(kitchen, change, &answer.allergies)).collect(),
         follow: follow(kitchen, answer, margin_ms, configuration, !orders.is_empty()),
         orders,
     }

@@ -5,8 +5,8 @@ use brigade_kitchen::ticket::are_same_items;
 use brigade_kitchen::{Command, Edit, Kitchen, Order, OrderChange, OrderId, Timing};
 use brigade_protocol::Id;
 use brigade_protocol::allergens::Allergy;
-use brigade_protocol::envelope::OrderAllergy;
 use brigade_protocol::exchange::ItemChange;
+use brigade_protocol::guests::OrderAllergy;
 
 use super::answer::order_id;
 

@@ -8,8 +8,7 @@ use reqwest::header::RETRY_AFTER;
 
 use brigade_api::menu::MenuDocumentBody;
 use brigade_kitchen::Millis;
-use brigade_protocol::envelope::{AnswerEnvelope, RequestEnvelope};
-use brigade_protocol::exchange::EXCHANGE_VERSION;
+use brigade_protocol::exchange::{EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest};
 
 use super::Options;
 
@@ -88,7 +87,7 @@ impl BackendClient {
     }
 
     /// Sends a request. The backend may hold it open for up to `wait_ms` milliseconds while waiting for updates.
-    pub async fn exchange(&self, request: &RequestEnvelope, wait_ms: Millis) -> Result<AnswerEnvelope, Error> {
+    pub async fn exchange(&self, request: &ExchangeRequest, wait_ms: Millis) -> Result<ExchangeAnswer, Error> {
         let unreachable = |error: reqwest::Error| Error::Unreachable(innermost(&error));
         let url = format!("{}/v1/kitchens/{}/exchange", self.url(), self.kitchen);
         let sent = self.client.post(url).query(&[("wait_ms", wait_ms)]).bearer_auth(&self.token).json(request);
@@ -104,7 +103,7 @@ impl BackendClient {
             let detail = String::from_utf8_lossy(&body).chars().take(300).collect();
             return Err(Error::Refused { status, detail, retry_after: seconds.map(Duration::from_secs) });
         }
-        let answer: AnswerEnvelope =
+        let answer: ExchangeAnswer =
             serde_json::from_slice(&body).map_err(|error| Error::Unreadable(error.to_string()))?;
         if answer.v != EXCHANGE_VERSION {
             let what = format!("it uses version {}, but this release supports version {EXCHANGE_VERSION}", answer.v);

@@ -3,7 +3,7 @@
 use brigade_kitchen::feed::News;
 use brigade_kitchen::orders::guests::GuestChange;
 use brigade_kitchen::{Command, Kitchen, OrderId};
-use brigade_protocol::envelope::AnswerEnvelope;
+use brigade_protocol::exchange::ExchangeAnswer;
 use brigade_replica::RaftNode;
 
 use super::answer::order_id;
@@ -12,7 +12,7 @@ use crate::archive::read_closed_order;
 /// Maximum number of erasures for one response. The backend repeats the others.
 const ERASURES_MAX: usize = 20;
 
-pub(super) async fn plan_guest_changes(node: &RaftNode, answer: &AnswerEnvelope) -> Vec<Command> {
+pub(super) async fn plan_guest_changes(node: &RaftNode, answer: &ExchangeAnswer) -> Vec<Command> {
     let mut changes = Vec::new();
     if !node.with_kitchen(|kitchen| kitchen.rules().erases_guests()) {
         return Vec::new();

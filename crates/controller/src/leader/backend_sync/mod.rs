@@ -33,7 +33,7 @@ use tracing::{info, warn};
 
 use brigade_kitchen::{AuditContext, Millis, Role};
 use brigade_net::tls::Dialer;
-use brigade_protocol::envelope::{AnswerEnvelope, RequestEnvelope};
+use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
 
 use super::status::{BackendProblem, BackendStatus};
 use super::tenure::Shared;
@@ -43,7 +43,7 @@ use logs::Logs;
 use reports::Reports;
 use request::RequestContent;
 
-pub use answer::{ChangeLimits, follow_answer};
+pub use answer::ChangeLimits;
 pub use logs::{lines, lines_of};
 
 /// Options for exchanges with the main backend.
@@ -172,14 +172,14 @@ fn backend_audit_context() -> AuditContext {
 
 /// Applies the backend's response if it matches `request`. A response to any other request is ignored, because applying it would give the
 /// assignment lease the wrong expiry time. Returns true if the whole response was applied.
-async fn follow_matching_answer(shared: &Arc<Shared>, request: &RequestEnvelope, answer: AnswerEnvelope) -> bool {
+async fn follow_matching_answer(shared: &Arc<Shared>, request: &ExchangeRequest, answer: ExchangeAnswer) -> bool {
     let change_limits = shared.options.backend.as_ref().map(|o| o.change_limits).unwrap_or_default();
     if answer.as_of != request.as_of {
         warn!("Ignored an answer from the backend, because it belongs to another request");
         return false;
     }
     let followed =
-        answer::follow_envelope(&shared.node, shared.epoch, change_limits, &backend_audit_context(), answer).await;
+        answer::follow_answer(&shared.node, shared.epoch, change_limits, &backend_audit_context(), answer).await;
     followed.inspect_err(|why| warn!(%why, "Could not fully apply the backend's answer: {why}")).is_ok()
 }
 
@@ -188,7 +188,7 @@ async fn follow_matching_answer(shared: &Arc<Shared>, request: &RequestEnvelope,
 fn update_backend_status(
     shared: &Shared,
     client: &BackendClient,
-    answer: &Result<AnswerEnvelope, exchange::Error>,
+    answer: &Result<ExchangeAnswer, exchange::Error>,
 ) -> bool {
     let before = shared.status.borrow().backend.clone().unwrap_or_default();
     match answer {

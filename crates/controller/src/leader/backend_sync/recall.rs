@@ -6,8 +6,8 @@ use std::io;
 use brigade_kitchen::order::{archive_key, archive_number_key, number_of};
 use brigade_kitchen::{ArchivedOrder, Order, OrderId, OrderStatus};
 use brigade_protocol::Id;
-use brigade_protocol::envelope::{OrderAllergy, OrderHandover, RequestEnvelope};
-use brigade_protocol::exchange::Progress;
+use brigade_protocol::exchange::{ExchangeRequest, Progress};
+use brigade_protocol::guests::{OrderAllergy, OrderHandover};
 use brigade_protocol::recall::{RECALLED_MAX, Recall, RecallPage, RecalledOrder};
 use brigade_replica::RaftNode;
 
@@ -36,7 +36,7 @@ pub(crate) struct Recalled {
 }
 
 impl Recalled {
-    pub fn add_to(self, request: &mut RequestEnvelope) {
+    pub fn add_to(self, request: &mut ExchangeRequest) {
         request.recalled = Some(self.page);
         if let Some(allergies) = &mut request.allergies {
             allergies.extend(self.extras.allergies);

@@ -7,8 +7,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use brigade_protocol::envelope::{PastDays, RequestEnvelope};
-use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest, OrderForecast, QuoteMs, Report};
+use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest, OrderForecast, PastDays, QuoteMs, Report};
 use brigade_protocol::health::KitchenHealth;
 use brigade_protocol::overview::Overview;
 
@@ -42,7 +41,7 @@ pub(super) struct Reports {
 
 impl Reports {
     /// Adds a report or an update to the request, if one is due.
-    pub fn add_to(&mut self, request: &mut RequestEnvelope, shared: &Shared) {
+    pub fn add_to(&mut self, request: &mut ExchangeRequest, shared: &Shared) {
         let interval = if request.outcomes.is_empty() { COMPUTE_EVERY } else { COMPUTE_WITH_OUTCOMES };
         if self.computed_at.is_none_or(|at| at.elapsed() >= interval) {
             self.computed_at = Some(Instant::now());

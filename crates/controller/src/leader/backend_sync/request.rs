@@ -11,11 +11,11 @@ use brigade_kitchen::status::Capacity;
 use brigade_kitchen::{Kitchen, Order, OrderId, OrderStatus};
 use brigade_net::clock::wall_ms;
 use brigade_protocol::allergens::Allergy;
-use brigade_protocol::envelope::{OrderAllergy, PastDays, RequestEnvelope};
 use brigade_protocol::exchange::{
-    Booking, EXCHANGE_ITEMS_MAX, EXCHANGE_REVISION, ExchangeRequest, Held, ItemReport, News, OrderForecast, Outcome,
-    Progress, Report, UpOf,
+    Booking, EXCHANGE_ITEMS_MAX, ExchangeRequest, Held, ItemReport, News, OrderForecast, Outcome, PastDays, Progress,
+    Report, UpOf,
 };
+use brigade_protocol::guests::OrderAllergy;
 use brigade_protocol::statistics::{DAY_START_MINUTE, EARLIER_DISCARDS, LatestDay};
 use brigade_protocol::{Id, Millis};
 
@@ -37,17 +37,17 @@ pub enum RequestContent {
 }
 
 /// Builds a request from the current state and time.
-pub(super) fn build(shared: &Shared, what: RequestContent) -> RequestEnvelope {
+pub(super) fn build(shared: &Shared, what: RequestContent) -> ExchangeRequest {
     // Read the time before the state, so that the state is never older than the request's `as_of` timestamp.
     let now = shared.node.now();
-    let mut request = shared.node.with_kitchen(|kitchen| build_envelope(kitchen, now, what));
+    let mut request = shared.node.with_kitchen(|kitchen| build_with_guests(kitchen, now, what));
     request.wall = Some(shared.node.agreed_wall_ms());
     request
 }
 
 /// Like `of`, with the allergies. Every request repeats the allergens of the open orders, but decisions travel only with outcomes.
-pub(crate) fn build_envelope(kitchen: &Kitchen, now: Millis, what: RequestContent) -> RequestEnvelope {
-    let request = ExchangeRequest { revision: EXCHANGE_REVISION, ..of(kitchen, now, what) };
+pub(crate) fn build_with_guests(kitchen: &Kitchen, now: Millis, what: RequestContent) -> ExchangeRequest {
+    let request = of(kitchen, now, what);
     let open = kitchen.orders().filter(|order| !order.allergy.is_empty());
     let open = open.filter_map(|order| Some((find_held(order)?, Allergy::new(order.allergy.avoid.clone()))));
     let changed = kitchen.feed().take(request.outcomes.len()).filter_map(|outcome| {
@@ -59,9 +59,8 @@ pub(crate) fn build_envelope(kitchen: &Kitchen, now: Millis, what: RequestConten
         _ => None,
     });
     let allergies = kitchen.rules().knows_allergies().then(|| OrderAllergy::collect(open.chain(changed)));
-    let mut envelope = RequestEnvelope::new(request, allergies);
-    envelope.erased = Some(Vec::from_iter(erased)).filter(|orders| !orders.is_empty());
-    envelope
+    let erased = Some(Vec::from_iter(erased)).filter(|orders| !orders.is_empty());
+    ExchangeRequest { allergies, erased, ..request }
 }
 
 pub(super) fn find_held(order: &Order) -> Option<Held> {

@@ -110,9 +110,7 @@ async fn recording_matches_real_kitchen() {
         let file = std::fs::File::create(format!("{}/recordings/current.json.gz", env!("CARGO_MANIFEST_DIR"))).unwrap();
         return serde_json::to_writer(flate2::write::GzEncoder::new(file, flate2::Compression::best()), &real).unwrap();
     }
-    for ((what, real), (_, recorded)) in
-        summarize(&real).into_iter().zip(summarize(&Recording::read().unwrap()))
-    {
+    for ((what, real), (_, recorded)) in summarize(&real).into_iter().zip(summarize(&Recording::read().unwrap())) {
         assert!(
             real.abs_diff(recorded) <= 2 + recorded / 4,
             "{what}: the kitchen sends {real}, but the recording has {recorded}"
