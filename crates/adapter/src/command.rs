@@ -53,7 +53,7 @@ pub struct Args {
     #[arg(long, value_name = "ADDRESS", value_delimiter = ',', conflicts_with_all = ["kind", "join", "file", "start"])]
     reconnect: Vec<IpAddr>,
     /// File from `brigade ctl devices enrol`, or a multi-device cell file
-    #[arg(long, alias = "line")]
+    #[arg(long)]
     file: Option<PathBuf>,
     /// Run `COMMAND ACTION` for each action; exit code 0 means done
     #[arg(long, value_name = "COMMAND", group = "form")]

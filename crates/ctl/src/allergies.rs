@@ -1,4 +1,4 @@
-//! The options and the output of `brigade ctl` for allergies and allergens. The released response types lack these fields.
+//! The options and the output of `brigade ctl` for allergies and allergens.
 
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -27,7 +27,7 @@ impl AllergyOptions {
         self.avoid.is_empty() && self.avoid_by_item.is_empty() && !self.accept_allergen_conflicts
     }
 
-    /// Adds only the fields that are set, because earlier releases reject them.
+    /// Adds only the fields that are set.
     pub(super) fn add_to(&self, mut body: Value) -> Value {
         if !self.avoid.is_empty() {
             body["avoid_allergens"] = json!(self.avoid);

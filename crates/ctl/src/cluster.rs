@@ -22,7 +22,6 @@ const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
 #[derive(Clone, Debug, Subcommand)]
 pub enum Cluster {
     /// Show members, leader, log and brokers, as seen by the leader.
-    #[command(visible_alias = "members")]
     Status {
         /// Show the view of the first node that responds; implied by --json.
         #[arg(long)]
@@ -31,7 +30,6 @@ pub enum Cluster {
     /// Add a node, and wait until it can vote.
     ///
     /// The node joins as a learner, and becomes a voter once it has caught up.
-    #[command(visible_alias = "add")]
     Join {
         /// ID of the new node; must never have been used before.
         #[arg(long)]
@@ -44,7 +42,6 @@ pub enum Cluster {
         node_api: String,
     },
     /// Remove a node permanently; its ID can't be reused.
-    #[command(visible_alias = "remove")]
     Leave {
         /// ID of the node to remove.
         #[arg(long)]
@@ -221,11 +218,10 @@ async fn progress(session: &Session, new_node: u64) -> Option<String> {
     })
 }
 
-/// Describes how many more voter failures the cluster can tolerate. The number is shown only if it comes from the leader, because followers
-/// running earlier releases report a best-case figure, which may be too high.
+/// Describes how many more voter failures the cluster can tolerate. Only the leader knows the number.
 fn describe_tolerance(c: &ClusterView) -> String {
     match (c.tolerates, find_leader(c)) {
-        (Some(count), _) if Some(c.seen_by) == c.leader => format!("the loss of {count} more voters"),
+        (Some(count), _) => format!("the loss of {count} more voters"),
         (_, Some(leader)) => format!("unknown: ask the leader, at {}", text(&leader.api)),
         (_, None) => "unknown: this replica does not know of a leader".to_owned(),
     }

@@ -34,7 +34,7 @@ async fn store_settings(answer: &Value, path: &Path) -> Result<()> {
     let server = code.find_server().await?;
     let dialer = server.authority.as_deref().map_or_else(|| Ok(Dialer::public()), Dialer::trusting_pem)?;
     let request = dialer.http().timeout(DOWNLOAD_TIMEOUT).build()?.get(format!("{}{DEVICE_CA_PATH}", server.url()));
-    let response = request.send().await?.error_for_status().context("upgrade the nodes to release 0.5.0 first")?;
+    let response = request.send().await?.error_for_status()?;
     let settings = json!({ "code": code.to_string(), "urls": code.urls, "device_ca": response.text().await? });
     files::replace(path, format!("{settings:#}\n"), files::PRIVATE)
         .with_context(|| format!("can't write {}", path.display()))

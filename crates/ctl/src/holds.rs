@@ -31,7 +31,7 @@ pub struct Override {
 }
 
 impl Override {
-    /// Returns the request body. The list of overridden owners is omitted if it is empty, because earlier releases reject that field.
+    /// Returns the request body.
     pub fn to_body(&self) -> Value {
         json!(OverrideBody { overrides: self.owners.clone(), ..OverrideBody::default() })
     }

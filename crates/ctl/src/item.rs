@@ -15,14 +15,11 @@ pub struct Pizzas {
     /// A size, options and a note may follow: 'funghi,size=large,cheese=2,olives/left,onions=0,note=well done'.
     #[arg(value_name = "RECIPE", required = true, value_parser = parse_item)]
     recipes: Vec<Value>,
-    /// Legacy spelling, kept for existing scripts.
-    #[arg(long, hide = true, num_args = 1.., conflicts_with = "recipes", value_parser = parse_item)]
-    recipe: Vec<Value>,
 }
 
 impl Pizzas {
     pub fn into_items(self) -> Vec<Value> {
-        [self.recipes, self.recipe].concat()
+        self.recipes
     }
 }
 

@@ -2,8 +2,6 @@
 //!
 //! This crate must never open a node's files, so it needs no database. `brigade-setup` has the commands that do. `src/cli/ctl.rs` lists
 //! all of them.
-//!
-//! This crate is internal: its items may change in any release. `brigade::cli::ctl` re-exports the released ones.
 
 #![cfg_attr(not(test), warn(clippy::disallowed_methods))]
 

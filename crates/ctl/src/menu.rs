@@ -19,7 +19,6 @@ pub enum Menu {
     #[default]
     Show,
     /// Refuse new orders that need this recipe, option or ingredient.
-    #[command(visible_alias = "pause")]
     SoldOut {
         #[command(flatten)]
         article: Article,

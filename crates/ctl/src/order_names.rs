@@ -18,7 +18,7 @@ pub(super) async fn resolve_order(session: &Session, name: &str) -> Result<Strin
     let found =
         session.client.get_as::<Items<OrderView>>(&format!("/v1/order-numbers/{number}?day={}", escape(day))).await;
     let found: Vec<String> = match found {
-        // The backend and older kitchens have no such route, and a shop may not use it.
+        // The backend has no such route, and a shop may not use it.
         Err(Failure::Refused(_)) if may_be_id => Vec::new(),
         found => found?.items.into_iter().map(|order| order.id).collect(),
     };

@@ -153,8 +153,7 @@ pub struct Details {
 }
 
 impl Details {
-    /// Adds the optional order fields to `body`. Unset fields are omitted, because earlier releases reject fields that they don't
-    /// recognize.
+    /// Adds the optional order fields to `body`. Unset fields are omitted.
     fn add_to(self, body: &mut Value) {
         *body = self.allergy.add_to(body.take());
         let fields = [

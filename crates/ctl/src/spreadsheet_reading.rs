@@ -40,7 +40,7 @@ pub struct Answers {
 }
 
 impl Answers {
-    /// An earlier release refuses these parameters, so each is sent only if needed.
+    /// Each parameter is sent only if needed.
     pub(super) fn format_query(&self) -> String {
         let encode =
             |pairs: &[(String, String)]| (!pairs.is_empty()).then(|| Value::from_iter(pairs.to_vec()).to_string());

@@ -9,7 +9,7 @@ use super::{Failure, Out, Session, holds, span, text};
 
 pub async fn run(session: &Session, out: Out<'_>) -> Result<(), Failure> {
     let answer = session.client.get("/v1/kitchen").await?;
-    // The headline is optional: shop tokens are not allowed to read it, and earlier releases don't provide it.
+    // The headline is optional: shop tokens are not allowed to read it.
     let headline = session.client.get_as("/v1/headline").await.map(|headline: Headline| text(headline.text) + "\n\n");
     session.print(out, &answer, |kitchen| headline.unwrap_or_default() + &show(kitchen))
 }

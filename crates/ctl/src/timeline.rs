@@ -17,7 +17,7 @@ pub(super) async fn run(session: &Session, id: &str, out: Out<'_>) -> Result<(),
     })
 }
 
-/// Returns the failures of an order, or an empty text. The backend and older kitchens have no timelines, and a shop may not read them.
+/// Returns the failures of an order, or an empty text. The backend has no timelines, and a shop may not read them.
 pub(super) async fn describe_failures(session: &Session, id: &str) -> String {
     let timeline: OrderTimeline = session.client.get_as(&format!("{}/timeline", path(id))).await.unwrap_or_default();
     let failures = || timeline.items.iter().filter(|entry| entry.is_failure);

@@ -104,7 +104,7 @@ async fn invalid_menu_changes_are_refused_and_change_nothing() {
 async fn menu_and_ordering_reflect_sold_out_marks_stock_and_recipe_removal() {
     let kitchen = open_kitchen().await;
     let order = || kitchen.put("/v1/orders/a", json!({ "items": ["dish"] }));
-    assert!(run_ctl(&kitchen, "menu pause recipe dish").await.contains("sold out (recipe dish)"));
+    assert!(run_ctl(&kitchen, "menu sold-out recipe dish").await.contains("sold out (recipe dish)"));
     assert_eq!(order().await.problem(409, "sold-out")["sold_out"], "recipe dish");
     run_ctl(&kitchen, "menu available recipe dish").await;
     run_ctl(&kitchen, "ingredients count cheese 120").await;

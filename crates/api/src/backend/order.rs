@@ -68,9 +68,6 @@ declare! {
         pub priority: i8,
         /// Promised time from order placement to delivery, in milliseconds.
         pub promise_ms: u64,
-        /// Deprecated alias for `promised_in_ms`.
-        #[schema(deprecated)]
-        pub promise_in_ms: i64,
         /// Time remaining until the promised delivery time, in milliseconds; negative if overdue.
         pub promised_in_ms: i64,
         /// Promised delivery time.
@@ -190,9 +187,6 @@ pub struct QuoteView {
     pub ready_at_p50: String,
     /// `ready_in_p95_ms` as a wall-clock time.
     pub ready_at_p95: String,
-    /// Deprecated alias for `ready_in_p95_ms`.
-    #[schema(deprecated)]
-    pub ready_in_ms: u64,
     /// Time until the order is delivered to the customer, in milliseconds.
     pub there_in_ms: u64,
     /// True if the order would arrive on time.

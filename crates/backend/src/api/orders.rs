@@ -286,7 +286,6 @@ pub async fn quote(
         ready_in_p95_ms: numbers.ready_ms,
         ready_at_p50: from_now(numbers.ready_p50_ms),
         ready_at_p95: from_now(numbers.ready_ms),
-        ready_in_ms: numbers.ready_ms,
         there_in_ms: numbers.ready_ms.saturating_add(numbers.travel_ms),
         in_time: numbers.late_ms == 0,
         able: choice.why.able,

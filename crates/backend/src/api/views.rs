@@ -69,7 +69,6 @@ impl OrderView {
             display_number: row.body.display_number.clone(),
             guest_name: row.body.guest_name.clone(),
             reference: row.body.reference.clone(),
-            promise_in_ms: promised as i64 - wall as i64,
             promised_in_ms: promised as i64 - wall as i64,
             promised_at: rfc3339(promised),
             place: row.body.place,

@@ -191,7 +191,7 @@ both! {
     async fn quote_does_not_create_order_and_menu_lists_recipes(site: Site) {
         let _line = site.first.register("k1").await;
         let (status, quote) = site.first.post("/v1/quotes", &json!({ "items": ["margherita", "funghi"] })).await;
-        assert_eq!((status.as_u16(), quote["ready_in_ms"].as_u64()), (200, Some(460_000)), "{quote}");
+        assert_eq!((status.as_u16(), quote["ready_in_p95_ms"].as_u64()), (200, Some(460_000)), "{quote}");
         assert_eq!(site.first.get("/v1/orders").await["items"], json!([]));
         let menu = site.first.get("/v1/menu").await;
         let item = &menu["items"][1];

@@ -109,13 +109,11 @@ impl<'a> Link<'a> {
 
     async fn read_from(&self, url: &str) -> Result<Seen, String> {
         let kitchen = self.ask(url, "/v1/kitchen?consistency=stale").await?;
-        // Earlier releases support neither scheduled orders nor the `active` filter.
-        let status = if parse::<KitchenView>(&kitchen)?.scheduled_orders.is_none() { "open" } else { "active" };
         let cluster = self.ask(url, "/v1/cluster").await?;
         let headline = super::super::alarm::read_headline(self.client, url).await;
         let devices = self.ask(url, "/v1/devices?consistency=stale").await?;
         let orders =
-            self.ask(url, &format!("/v1/orders?status={status}&order=oldest&limit=100&consistency=stale")).await?;
+            self.ask(url, "/v1/orders?status=active&order=oldest&limit=100&consistency=stale").await?;
         let incidents = self.ask(url, "/v1/incidents?open=true&consistency=stale").await?;
         let statistics = self.ask(url, "/v1/statistics?consistency=stale").await?;
         let is_cut_off = self.client.read(url, "/readyz", TIMEOUT).await.is_err();
