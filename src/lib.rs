@@ -31,5 +31,5 @@ pub use brigade_web::{self as web, telemetry};
 /// The device library and the simulated devices.
 pub mod device {
     pub use brigade_device::*;
-    pub use brigade_device_sim::{human, line, sim};
+    pub use brigade_device_sim::{line, sim};
 }

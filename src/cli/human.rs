@@ -8,9 +8,9 @@ use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
 use brigade_adapter::pairing::{Pairing, RemovalWatch, find_state_dir};
+use brigade_tablet::{self as human, PageAccess, Station};
 use brigade_web::invitation::{Code, Kind};
 
-use crate::device::human::{self, PageAccess, Station};
 use crate::device::runtime;
 use crate::protocol::signature::PublicKey;
 use crate::protocol::{DeviceId, Id};

@@ -7,12 +7,12 @@ use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 
-use brigade::device::human::{self, Options, PageAccess, Station};
 use brigade::device::line::{self, Line, LineHandle};
 use brigade::device::runtime;
 use brigade::device::sim::{Place, World};
 use brigade::protocol::Id;
 use brigade::tls::Dialer;
+use brigade_tablet::{self as human, Options, PageAccess, Station};
 use brigade_testkit::process;
 use process::{Kitchen, brigade, run, wait_for};
 use serde_json::{Value, json};

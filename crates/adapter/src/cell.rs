@@ -10,7 +10,6 @@ use futures::future::join_all;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
-use super::declarations::Declarations;
 use super::device::Adapter;
 use super::driver::{Driver, Variables};
 use super::facts::build_facts;
@@ -37,23 +36,15 @@ struct Member<'a> {
     driver: Driver,
 }
 
-/// Runs all devices until `shutdown` is cancelled, and then stops their machines.
-pub async fn run_cell(cell: &Cell, state_dir: &Path, shutdown: &CancellationToken) -> Result<(), Error> {
-    let setup = Setup { declarations: vec![Declarations::default(); cell.machines.len()], ..Setup::default() };
-    run_with_setup(cell, &setup, state_dir, shutdown).await
-}
-
-/// The settings for which a `Cell` has no field.
-#[derive(Default)]
+/// The settings that are not in a cell file.
 pub(super) struct Setup {
-    /// One entry for each device.
-    pub declarations: Vec<Declarations>,
     pub variables: Variables,
     /// If set, the cell shuts down during a pause once its program has been replaced.
     pub upgrade: Option<Upgrade>,
 }
 
-pub(super) async fn run_with_setup(
+/// Runs all devices until `shutdown` is cancelled, and then stops their machines.
+pub(super) async fn run_cell(
     cell: &Cell,
     setup: &Setup,
     state_dir: &Path,
@@ -63,7 +54,7 @@ pub(super) async fn run_with_setup(
     let dialer = Dialer::for_urls(cell.line.brokers.iter().map(String::as_str), cell.line.ca.as_deref());
     let dialer = dialer.map_err(|error| Error::Config(format!("ca: {error}")))?;
     let mut members = Vec::new();
-    for ((device, machine), declared) in cell.devices().zip(&setup.declarations) {
+    for ((device, machine), declared) in cell.devices().zip(&cell.declarations) {
         let dir = state_dir.join(cell.line.kitchen.as_str()).join(device.id.as_str());
         let Some(lock) = shutdown.run_until_cancelled(lock_device(&device.id, &dir)).await.transpose()? else {
             return Ok(());

@@ -11,8 +11,7 @@ use serde_json::json;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
-use crate::cell::{Setup, run_with_setup};
-use crate::declarations::Declarations;
+use crate::cell::{Setup, run_cell};
 use crate::driver::Variables;
 use crate::pairing::{self, Pairing, RemovalWatch};
 use crate::removal::Removed;
@@ -142,10 +141,8 @@ pub async fn run(args: Args) -> ExitCode {
         return exit_code(args.store_hints());
     }
     match args.recall_options().and_then(|args| Ok((args.build_cell()?, args))) {
-        Ok(((cell, declarations), args)) if args.trial.is_requested() => {
-            exit_code(args.try_machine(&cell, declarations).await)
-        }
-        Ok(((cell, declarations), args)) => match args.connect_cell(cell, declarations).await {
+        Ok((cell, args)) if args.trial.is_requested() => exit_code(args.try_machine(&cell).await),
+        Ok((cell, args)) => match args.connect_cell(cell).await {
             Err(error) if args.start.is_some() && error.is::<Removed>() => {
                 eprintln!("brigade: {error}");
                 ExitCode::from(REMOVED)
@@ -160,14 +157,14 @@ pub async fn run(args: Args) -> ExitCode {
 }
 
 impl Args {
-    async fn try_machine(&self, cell: &Cell, declarations: Vec<Declarations>) -> Result<()> {
+    async fn try_machine(&self, cell: &Cell) -> Result<()> {
         let stop = start_daemon()?;
-        let setup = Setup { declarations, variables: self.variables.clone(), upgrade: None };
+        let setup = Setup { variables: self.variables.clone(), upgrade: None };
         let is_named = self.name.is_some() || self.file.is_some() || self.start.is_some();
         Task::essential("trial", trial::run(&self.trial, cell, &setup, is_named, &self.find_state_dir()?, &stop)).await
     }
 
-    async fn connect_cell(&self, mut cell: Cell, declarations: Vec<Declarations>) -> Result<()> {
+    async fn connect_cell(&self, mut cell: Cell) -> Result<()> {
         let stop = start_daemon()?;
         let is_service = self.wants_service(&cell);
         let state_dir = if is_service { service::SYSTEM_STATE.into() } else { self.find_state_dir()? };
@@ -197,8 +194,8 @@ impl Args {
         }
         cell.is_simulated = self.simulated || (is_open(&cell) && cell.line.kitchen.as_str() == DEMO);
         let upgrade = self.start.as_ref().and_then(|_| Upgrade::of_this_process().ok());
-        let setup = Setup { declarations, variables: self.variables.clone(), upgrade };
-        let cooking = Task::essential("devices", run_with_setup(&cell, &setup, &state_dir, &stop));
+        let setup = Setup { variables: self.variables.clone(), upgrade };
+        let cooking = Task::essential("devices", run_cell(&cell, &setup, &state_dir, &stop));
         RemovalWatch::guard(watch, &stop, async { Ok(cooking.await?) }).await?;
         setup.upgrade.iter().try_for_each(Upgrade::restart_if_due).context("can't start the new program")
     }
@@ -235,14 +232,14 @@ impl Args {
         Ok(self.join.as_deref().map(|code| Code::parse_as(code, invitation::Kind::Device)).transpose()?)
     }
 
-    fn build_cell(&self) -> Result<(Cell, Vec<Declarations>)> {
+    fn build_cell(&self) -> Result<Cell> {
         self.parse_code()?;
-        let (mut cell, mut declarations) = match &self.file {
+        let mut cell = match &self.file {
             Some(path) if self.join.is_some() || self.trial.is_requested() => {
                 Cell::read_with_defaults(path, describe_demo())?
             }
             Some(path) => Cell::read_with_defaults(path, toml::Table::new())?,
-            None => (self.describe_device()?, vec![Declarations::default()]),
+            None => self.describe_device()?,
         };
         let has_kind = |kind: Kind| cell.line.devices.iter().all(|device| device.kind == kind.describe().0);
         ensure!(self.kind.is_none_or(has_kind), "--kind differs from the kind in the file: omit --kind");
@@ -253,16 +250,16 @@ impl Args {
         }
         self.set_commands(&mut cell.machines)?;
         cell.check()?;
-        self.set_declarations(&cell, &mut declarations)?;
-        Ok((cell, declarations))
+        self.set_declarations(&mut cell)?;
+        Ok(cell)
     }
 
-    fn set_declarations(&self, cell: &Cell, declarations: &mut [Declarations]) -> Result<()> {
+    fn set_declarations(&self, cell: &mut Cell) -> Result<()> {
         ensure!(
-            declarations.len() == 1 || !(self.home || self.stop_retreats || self.selftest),
+            cell.declarations.len() == 1 || !(self.home || self.stop_retreats || self.selftest),
             "--home, --stop-retreats and --selftest apply to one device: set home, stop_retreats or selftest in the file instead"
         );
-        for (device, declared) in cell.line.devices.iter().zip(declarations) {
+        for (device, declared) in cell.line.devices.iter().zip(&mut cell.declarations) {
             declared.home |= self.home;
             declared.selftest |= self.selftest;
             declared.stop_retreats |= self.stop_retreats;

@@ -18,6 +18,8 @@ pub struct Cell {
     pub line: Line,
     /// One entry for each device in `line`, in the same order.
     pub machines: Vec<Machine>,
+    /// One entry for each device, too.
+    pub(crate) declarations: Vec<Declarations>,
     /// Whether these devices exchange pizzas with any simulated devices.
     pub is_simulated: bool,
 }
@@ -44,28 +46,23 @@ const MACHINE_KEYS: [&str; 9] =
     ["exec", "lines", "http", "stop", "status", "typ_ms", "max_ms", "filled_by", "emptied_by"];
 
 impl Cell {
-    pub fn read_file(path: &Path) -> Result<Self, Error> {
-        Self::read_with_defaults(path, Table::new()).and_then(refuse_declarations)
-    }
-
-    /// Like `read_file`, but takes the top-level keys that the file lacks from `defaults`. Also returns each device's declarations.
-    pub(super) fn read_with_defaults(path: &Path, defaults: Table) -> Result<(Self, Vec<Declarations>), Error> {
+    /// Takes the top-level keys that the file lacks from `defaults`.
+    pub(super) fn read_with_defaults(path: &Path, defaults: Table) -> Result<Self, Error> {
         let unreadable =
             |error: std::io::Error| brigade_line_file::Error::Read { path: path.to_owned(), why: error.to_string() };
-        let (mut cell, declarations) =
-            Self::parse_with_defaults(&brigade_net::input::read_text(path).map_err(unreadable)?, defaults)?;
+        let mut cell = Self::parse_with_defaults(&brigade_net::input::read_text(path).map_err(unreadable)?, defaults)?;
         if let Some(dir) = path.parent().filter(|dir| !dir.as_os_str().is_empty()) {
             cell.line.ca = cell.line.ca.map(|ca| dir.join(ca));
             cell.machines.iter_mut().for_each(|machine| machine.dir = Some(dir.to_owned()));
         }
-        Ok((cell, declarations))
+        Ok(cell)
     }
 
     pub fn parse(text: &str) -> Result<Self, Error> {
-        Self::parse_with_defaults(text, Table::new()).and_then(refuse_declarations)
+        Self::parse_with_defaults(text, Table::new())
     }
 
-    fn parse_with_defaults(text: &str, defaults: Table) -> Result<(Self, Vec<Declarations>), Error> {
+    fn parse_with_defaults(text: &str, defaults: Table) -> Result<Self, Error> {
         let (defaults, describe) = (defaults.to_string(), |error| brigade_line_file::Error::of_toml(text, error));
         let mut table = DeTable::parse(text).map_err(describe)?;
         for (key, value) in DeTable::parse(&defaults).expect("it was written as TOML").into_inner() {
@@ -80,7 +77,7 @@ impl Cell {
             _ => Default::default(),
         };
         let line = Line::from_table(text, table).map_err(list_machine_keys)?;
-        Ok((Self { line, machines, is_simulated: false }, declarations))
+        Ok(Self { line, machines, declarations, is_simulated: false })
     }
 
     pub(super) fn devices(&self) -> impl Iterator<Item = (&DeviceLine, &Machine)> {
@@ -135,16 +132,6 @@ impl Cell {
             self.line.devices.iter().any(|device| device.id == *id && [kind, DeviceKind::Both].contains(&device.kind))
         })
     }
-}
-
-/// A `Cell` has no field for these declarations, and they must not get lost.
-fn refuse_declarations((cell, declarations): (Cell, Vec<Declarations>)) -> Result<Cell, Error> {
-    if declarations.iter().all(|declared| *declared == Declarations::default()) {
-        return Ok(cell);
-    }
-    Err(Error::Config(
-        "home, stop_retreats and selftest need `brigade robot`, or `command::run` in a Rust program".to_owned(),
-    ))
 }
 
 fn is_http(url: &str) -> bool {

@@ -47,7 +47,6 @@ use std::path::PathBuf;
 
 use brigade_protocol::DeviceId;
 
-pub use cell::run_cell;
 pub use config::{Cell, Machine};
 pub use discovery::discover_kitchen;
 pub use driver::send_last_stop;

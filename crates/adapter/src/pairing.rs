@@ -86,12 +86,7 @@ impl Pairing {
         all.into_iter().map(|(_, pairing)| pairing).filter(is_current).collect()
     }
 
-    /// Pairs the devices of a line, and gives the line its kitchen, brokers and keys.
-    pub async fn join_line(code: &Code, line: &mut Line, state_dir: &Path) -> Result<()> {
-        Self::join_and_watch(code, line, state_dir).await.map(drop)
-    }
-
-    /// Like `join_line`, and returns the watch for the removal of the line's devices.
+    /// Pairs the devices of a line, and gives the line its kitchen, brokers and keys. Returns the watch for the removal of its devices.
     pub async fn join_and_watch(code: &Code, line: &mut Line, state_dir: &Path) -> Result<RemovalWatch> {
         let devices: Vec<DeviceId> = line.devices.iter().map(|device| device.id.clone()).collect();
         let pairing = Self::establish(code, &devices, state_dir).await?;

@@ -26,10 +26,10 @@ const BULLETINS_KEEP_MS: u64 = 60_000;
 type Batch = for<'c> fn(&'c mut Connection, u64) -> BoxFuture<'c, Result<bool, Error>>;
 
 /// Deletes old data, and makes the backups.
-pub(crate) struct Housekeeping {
-    pub core: Arc<Core>,
-    pub signals: ChangeSignals,
-    pub backups: tokio::sync::watch::Sender<brigade_net::backups::Status>,
+pub struct Housekeeping {
+    pub(crate) core: Arc<Core>,
+    pub(crate) signals: ChangeSignals,
+    pub(crate) backups: tokio::sync::watch::Sender<brigade_net::backups::Status>,
 }
 
 impl Housekeeping {
@@ -51,7 +51,7 @@ impl Housekeeping {
     }
 
     /// Deletes the data that is older than the configuration allows. Returns true if some of it is left for the next call.
-    pub(crate) async fn prune(&self) -> Result<bool, Error> {
+    pub async fn prune(&self) -> Result<bool, Error> {
         self.signals.sweep();
         // Neither the machine's clock nor the kitchens' can make data look older alone.
         let wall = self.core.now().wall.min(self.core.read_machine_clocks().wall);

@@ -46,19 +46,18 @@ impl std::ops::Deref for Backend {
 }
 
 /// The parts share one reference count, because the router clones the backend several times for each request.
-#[non_exhaustive]
 pub struct Parts {
     pub(crate) core: Arc<Core>,
     pub(crate) signals: ChangeSignals,
-    pub(crate) kitchens: Arc<Kitchens>,
-    pub(crate) routing: Arc<Routing>,
-    pub(crate) orders: Arc<Orders>,
+    pub kitchens: Arc<Kitchens>,
+    pub routing: Arc<Routing>,
+    pub orders: Arc<Orders>,
     pub(crate) configurations: Arc<Configurations>,
     pub(crate) feed: Arc<Feed>,
-    pub(crate) tokens: Arc<Tokens>,
-    pub(crate) keeper: Arc<Keeper>,
-    pub(crate) exchange: Arc<Exchange>,
-    pub(crate) housekeeping: Arc<Housekeeping>,
+    pub tokens: Arc<Tokens>,
+    pub keeper: Arc<Keeper>,
+    pub exchange: Arc<Exchange>,
+    pub housekeeping: Arc<Housekeeping>,
     pub(crate) serverless: Arc<Serverless>,
     pub(crate) streams: Arc<Semaphore>,
     pub(crate) limits: Arc<Limits>,
@@ -70,15 +69,10 @@ pub struct Parts {
 impl Backend {
     /// Opens the database and loads the kitchens. Call `run` to start the background tasks, and `router` to serve the API.
     pub async fn open(options: Options, stop: CancellationToken) -> Result<Self, Error> {
-        Self::open_with(options, Arc::new(clock::boottime_ms), stop).await
+        Self::open_with_clocks(options, Arc::new(clock::boottime_ms), Arc::new(clock::wall_ms), stop).await
     }
 
-    /// Like `open`, but with a custom monotonic clock, so that tests can make leases expire.
-    pub async fn open_with(options: Options, clock: Clock, stop: CancellationToken) -> Result<Self, Error> {
-        Self::open_with_clocks(options, clock, Arc::new(clock::wall_ms), stop).await
-    }
-
-    /// Like `open_with`, but also with a custom wall clock, so that a simulation can run for days.
+    /// Like `open`, but with custom clocks, so that leases can expire in tests, and a simulation can run for days.
     pub async fn open_with_clocks(
         options: Options,
         clock: Clock,
@@ -92,6 +86,14 @@ impl Backend {
         backend.tokens.forget_configured_token().await?;
         backend.feed.start_over().await?;
         Ok(backend)
+    }
+
+    pub fn options(&self) -> &Options {
+        self.core.options()
+    }
+
+    pub fn store(&self) -> &Store {
+        self.core.store()
     }
 
     /// Each part uses only those that are made before it.

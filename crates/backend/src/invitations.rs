@@ -35,12 +35,7 @@ fn name_holder(kitchen: Option<&Id>) -> Holder {
 
 impl Tokens {
     /// Stores an invitation's secret, and returns its token ID. Without `kitchen`, it admits any kitchen that is not registered yet.
-    pub(crate) async fn invite_kitchen(
-        &self,
-        secret: &str,
-        kitchen: Option<&Id>,
-        life_ms: u64,
-    ) -> Result<Id, TokenError> {
+    pub async fn invite_kitchen(&self, secret: &str, kitchen: Option<&Id>, life_ms: u64) -> Result<Id, TokenError> {
         brigade_web::access::token::check_lifetime(Some(life_ms))?;
         let new = NewToken::new(name_holder(kitchen), Some(life_ms));
         let entry = AuditEntry::of_command("add_invitation", format!("tokens/{}", new.id));

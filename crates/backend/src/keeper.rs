@@ -35,15 +35,15 @@ const SILENT_MAX: usize = 50;
 const SCAN_PER_KITCHEN: Duration = Duration::from_millis(1);
 
 /// Moves, assigns and gives up orders, and advances rollouts.
-pub(crate) struct Keeper {
-    pub core: Arc<Core>,
-    pub kitchens: Arc<Kitchens>,
-    pub orders: Arc<Orders>,
-    pub configurations: Arc<Configurations>,
-    pub feed: Arc<Feed>,
-    pub clocks: ClockWatch,
+pub struct Keeper {
+    pub(crate) core: Arc<Core>,
+    pub(crate) kitchens: Arc<Kitchens>,
+    pub(crate) orders: Arc<Orders>,
+    pub(crate) configurations: Arc<Configurations>,
+    pub(crate) feed: Arc<Feed>,
+    pub(crate) clocks: ClockWatch,
     /// Wakes the keeper before its next scheduled round.
-    pub keeper_wake: Arc<Notify>,
+    pub(crate) keeper_wake: Arc<Notify>,
 }
 
 impl Keeper {
@@ -72,7 +72,7 @@ impl Keeper {
     }
 
     /// Runs one round. Tests call this directly, with their own clock.
-    pub(crate) async fn round(&self) -> Result<(), Error> {
+    pub async fn round(&self) -> Result<(), Error> {
         self.kitchens.refresh().await?;
         self.attend_orders().await
     }

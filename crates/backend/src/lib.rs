@@ -1,7 +1,7 @@
 //! The main backend: accepts orders from clients, tracks every kitchen, and assigns each order to the most suitable one.
 //!
-//! All its state is in a database. Three pure modules make the decisions, and the simulation runs the same code: `order::Standing::decide`
-//! (how an input changes an order), `watch::Watch` (when a kitchen's lease has expired) and `routing::choose_kitchen`. The other modules:
+//! All its state is in a database. Three pure modules make the decisions, and the simulation runs the same code: `orders::order::Standing::decide`
+//! (how an input changes an order), `kitchens::watch::Watch` (when a kitchen's lease has expired) and `orders::routing::choose_kitchen`. The other modules:
 //!
 //! - `instance` puts the parts together. Each part is a struct that holds `core` and the few other parts that it uses.
 //! - `orders` accepts, routes, changes and cancels orders.
@@ -30,7 +30,6 @@ mod core;
 pub mod declared;
 mod exchange;
 mod feed;
-mod forwards;
 mod health;
 mod housekeeping;
 pub mod import;
@@ -38,10 +37,10 @@ mod input;
 mod instance;
 mod invitations;
 mod keeper;
-mod kitchens;
+pub mod kitchens;
 pub mod machine;
 mod options;
-mod orders;
+pub mod orders;
 mod recovery;
 mod serverless;
 mod signals;
@@ -55,10 +54,8 @@ pub use health::Overloaded;
 pub use input::{ReservedId, check_new_id};
 pub use instance::Backend;
 pub use kitchens::registering::RegisterError;
-pub use kitchens::watch;
 pub use options::{BackupOptions, Options, StartedPolicy, contains_password};
 pub use orders::amendment::{ChangeError, OrderEdit};
 pub use orders::refusals::{CancelError, PlaceError};
-pub use orders::{explain, new_order, order, routing};
 pub use store::Error;
 pub use tokens::{NewToken, TokenError};

@@ -58,25 +58,17 @@ impl NewToken {
 }
 
 /// Issues, finds and revokes tokens.
-pub(crate) struct Tokens {
-    pub core: Arc<Core>,
-    pub kitchens: Arc<Kitchens>,
-    pub feed: Arc<Feed>,
-    pub kitchen_tokens: Arc<TokenCache>,
+pub struct Tokens {
+    pub(crate) core: Arc<Core>,
+    pub(crate) kitchens: Arc<Kitchens>,
+    pub(crate) feed: Arc<Feed>,
+    pub(crate) kitchen_tokens: Arc<TokenCache>,
 }
 
 impl Tokens {
-    /// Issues a token for a client or an operator. Returns its row and its secret. The secret is omitted if the request is a retry.
-    pub(crate) async fn issue_token(
-        &self,
-        new: NewToken,
-        entry: AuditEntry,
-    ) -> Result<(TokenRow, Option<String>), TokenError> {
-        self.issue_token_for_group(new, None, entry).await
-    }
-
-    /// Like `issue_token`, but limits an operator's token to the kitchens of a group.
-    pub(crate) async fn issue_token_for_group(
+    /// Issues a token for a client or an operator, and limits the latter to the kitchens of `group`. Returns its row and its secret. The
+    /// secret is omitted if the request is a retry.
+    pub async fn issue_token(
         &self,
         new: NewToken,
         group: Option<Id>,
@@ -120,7 +112,7 @@ impl Tokens {
 
     /// Revokes a token. All instances reject a shop's or an operator's token immediately. Each instance closes the token's open streams once it is notified of the
     /// revocation.
-    pub(crate) async fn revoke_token(&self, id: &Id, entry: AuditEntry) -> Result<TokenRow, TokenError> {
+    pub async fn revoke_token(&self, id: &Id, entry: AuditEntry) -> Result<TokenRow, TokenError> {
         let token = id.clone();
         let removed = self.core.store().write(move |c| Box::pin(remove(c, token, entry))).await?;
         self.feed.forget_tokens(None);
@@ -128,14 +120,14 @@ impl Tokens {
     }
 
     /// Issues a new token for a kitchen and revokes the previous ones.
-    pub(crate) async fn renew_token(&self, kitchen: &Id, entry: AuditEntry) -> Result<String, TokenError> {
+    pub async fn renew_token(&self, kitchen: &Id, entry: AuditEntry) -> Result<String, TokenError> {
         let secret = token::draw();
         self.set_token(kitchen, &secret, entry).await?;
         Ok(secret)
     }
 
     /// Sets a kitchen's token and revokes the previous ones. Setting the same token again changes nothing.
-    pub(crate) async fn set_token(&self, kitchen: &Id, secret: &str, entry: AuditEntry) -> Result<(), TokenError> {
+    pub async fn set_token(&self, kitchen: &Id, secret: &str, entry: AuditEntry) -> Result<(), TokenError> {
         let holder = Holder { role: Role::Kitchen, name: kitchen.to_string() };
         let row = NewToken::new(holder, None).to_row(secret, &entry);
         match self.identify(secret).await? {

@@ -2,6 +2,3 @@
 
 pub mod line;
 pub mod sim;
-
-/// The released path of the tablet, with which a person does the work of a device.
-pub use brigade_tablet as human;

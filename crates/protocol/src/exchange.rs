@@ -198,8 +198,11 @@ pub enum News {
 }
 
 /// Progress of a backend order in its kitchen.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema, strum::IntoStaticStr,
+)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[strum(serialize_all = "SCREAMING_SNAKE_CASE")]
 pub enum Progress {
     /// The kitchen has stored the order.
     Accepted,
@@ -223,16 +226,7 @@ pub enum Progress {
 impl Progress {
     /// Returns the name used on the wire.
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Accepted => "ACCEPTED",
-            Self::Starting => "STARTING",
-            Self::InProgress => "IN_PROGRESS",
-            Self::Ready => "READY",
-            Self::Collected => "COLLECTED",
-            Self::Cancelled => "CANCELLED",
-            Self::Failed => "FAILED",
-            Self::Returned => "RETURNED",
-        }
+        self.into()
     }
 }
 

@@ -7,7 +7,8 @@ use super::id::Id;
 use brigade_types::DeviceId;
 
 /// Last part of a topic, which determines the payload type.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
 pub enum Leaf {
     /// From a device: ONLINE, OFFLINE or LOST. Retained. The MQTT will message also uses this topic.
     Conn,
@@ -24,6 +25,7 @@ pub enum Leaf {
     /// From the controller: one instruction. Never retained.
     Cmd,
     /// From the controller to all devices: HOLD and RESUME.
+    #[strum(serialize = "cmd")]
     AllCmd,
     /// From the controller to all devices: which node is in charge. Retained.
     Leader,
@@ -39,16 +41,7 @@ impl Leaf {
 
     /// Returns the last part of the topic.
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Conn => "conn",
-            Self::Facts => "facts",
-            Self::State => "state",
-            Self::Hb => "hb",
-            Self::Obs => "obs",
-            Self::Lease => "lease",
-            Self::Cmd | Self::AllCmd => "cmd",
-            Self::Leader => "leader",
-        }
+        self.into()
     }
 
     /// Returns the MQTT QoS level: 0 for heartbeats and leases, which are useless if late, and 1 (at least once) for everything

@@ -396,7 +396,7 @@ fn conformance_kit_works_over_tls() {
             only: vec!["M5".to_owned()],
             patience_ms: 15_000,
         };
-        let judged = brigade_conform::run(options, brigade_conform::Hands::default(), |_| {});
+        let judged = brigade_conform::run(options, brigade_conform::Hands::default(), None, |_| {});
         Runtime::new().expect("the runtime can be created").block_on(judged)
     };
     let report = judge(Some(Path::new(&ca))).expect("the broker and the device respond");

@@ -78,7 +78,9 @@ async fn check_adapter(kind: &str, form: &str, more: &str, only: &[&str]) -> Rep
         only: only.iter().map(ToString::to_string).collect(),
         patience_ms: 30_000,
     };
-    brigade_conform::run(options, create_hands(rig, kind.starts_with("robot").then_some(arm)), |_| {}).await.unwrap()
+    brigade_conform::run(options, create_hands(rig, kind.starts_with("robot").then_some(arm)), None, |_| {})
+        .await
+        .unwrap()
 }
 
 fn create_hands(mut rig: Rig, arm: Option<Arm>) -> Hands {

@@ -108,7 +108,7 @@ async fn conformance_kit_tells_home_from_script_that_ignores_it() {
             only: vec!["R13".to_owned()],
             patience_ms: 30_000,
         };
-        let report = brigade_conform::run(options, Hands::default(), |_| {}).await.unwrap();
+        let report = brigade_conform::run(options, Hands::default(), None, |_| {}).await.unwrap();
         assert_eq!((report.failed(), report.skipped()), (failed, vec![]));
     }
 }

@@ -136,8 +136,7 @@ async fn conformance_kit_finds_home_that_fails_only_inside_the_oven() {
             only: vec!["G1".to_owned(), "R13.2".to_owned()],
             patience_ms: 30_000,
         };
-        let report =
-            brigade_conform::run_with_transfers(options, Hands::default(), "o/2".parse().ok(), |_| {}).await.unwrap();
+        let report = brigade_conform::run(options, Hands::default(), "o/2".parse().ok(), |_| {}).await.unwrap();
         assert_eq!((report.failed(), report.skipped()), (failed, vec![]));
         assert!(list_calls(&rig.path("")).contains("load o 2, discard o 2"));
     }

@@ -119,12 +119,8 @@ pub fn list() -> Vec<(Rule, Option<&'static str>)> {
 }
 
 /// Checks the device against the selected rules. Calls `tell` with each finding as soon as that finding is available.
-pub async fn run(options: Options, hands: Hands, tell: impl FnMut(&Finding)) -> Result<Report, Error> {
-    run_with_transfers(options, hands, None, tell).await
-}
-
-/// Like `run`. If a slot is given, a robot also reaches into it.
-pub async fn run_with_transfers(
+/// If a slot is given, a robot also reaches into it.
+pub async fn run(
     options: Options,
     hands: Hands,
     slot: Option<Slot>,

@@ -8,7 +8,7 @@ use anyhow::{Context, Result};
 use clap::Parser;
 use serde_json::json;
 
-use brigade_conform::{Error, Hand, Hands, Options, Report, Slot, list, run_with_transfers};
+use brigade_conform::{Error, Hand, Hands, Options, Report, Slot, list};
 use brigade_net::tls::Dialer;
 use brigade_protocol::signature::SigningKey;
 use brigade_protocol::{DeviceId, Id};
@@ -105,7 +105,7 @@ async fn main() -> ExitCode {
 async fn judge(args: &Args) -> Result<Report> {
     let options = args.options()?;
     let hands = args.hands(&options);
-    let report = run_with_transfers(options, hands, args.transfers.clone(), |finding| {
+    let report = brigade_conform::run(options, hands, args.transfers.clone(), |finding| {
         if !args.json {
             print_text(&finding.lines());
         }

@@ -58,7 +58,7 @@ impl<'a> Bench<'a> {
         let id = &cell.line.devices[index].id;
         let dir = state_dir.join(TRIALS).join(id.as_str());
         let lock = stop.run_until_cancelled(lock_device(id, &dir)).await.ok_or_else(|| anyhow!("interrupted"))??;
-        let panel = Arc::new(Panel::new(id.clone(), facts, setup.declarations[index], dir));
+        let panel = Arc::new(Panel::new(id.clone(), facts, cell.declarations[index], dir));
         let transcript = Transcript::start()?;
         let driver = Driver::new(&cell.machines[index], lock, panel.clone(), &setup.variables)?;
         let driver = driver.with_transcript(transcript.clone());

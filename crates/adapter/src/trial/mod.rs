@@ -108,7 +108,7 @@ pub(crate) async fn run(
     stop: &CancellationToken,
 ) -> Result<()> {
     let index = args.choose_device(cell)?;
-    let (device, machine, declared) = (&cell.line.devices[index], &cell.machines[index], setup.declarations[index]);
+    let (device, machine, declared) = (&cell.line.devices[index], &cell.machines[index], cell.declarations[index]);
     let facts = declared.declare(&device.id, build_facts(&cell.line, device, machine)?)?;
     let places = args.list_places(cell, device);
     if let Some(place) =

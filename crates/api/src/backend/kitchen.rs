@@ -130,9 +130,12 @@ pub struct KitchenTokenView {
 }
 
 /// Status of a kitchen, as seen by the backend.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema, strum::IntoStaticStr,
+)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 #[schema(as = KitchenStateWord)]
+#[strum(serialize_all = "SCREAMING_SNAKE_CASE")]
 pub enum KitchenState {
     /// Accepts orders.
     Normal,
@@ -154,15 +157,7 @@ pub enum KitchenState {
 impl KitchenState {
     /// Returns the name used on the wire.
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Normal => "NORMAL",
-            Self::Degraded => "DEGRADED",
-            Self::Draining => "DRAINING",
-            Self::OutOfOrder => "OUT_OF_ORDER",
-            Self::Unreachable => "UNREACHABLE",
-            Self::Unknown => "UNKNOWN",
-            Self::Closed => "CLOSED",
-        }
+        self.into()
     }
 
     /// Parses the state in a kitchen's report; Unknown if it is not recognized.

@@ -147,9 +147,10 @@ declare! {
 }
 
 /// The reason why the backend gave up an order that it had accepted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema, strum::IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
 #[schema(as = FailureWord)]
+#[strum(serialize_all = "snake_case")]
 pub enum Failure {
     /// An item is sold out or no longer offered.
     SoldOut,
@@ -162,11 +163,7 @@ pub enum Failure {
 impl Failure {
     /// Returns the name used on the wire.
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::SoldOut => "sold_out",
-            Self::Closed => "closed",
-            Self::NoKitchen => "no_kitchen",
-        }
+        self.into()
     }
 
     pub fn from_word(word: &str) -> Option<Self> {

@@ -40,9 +40,10 @@ pub struct ReleaseBody {
 }
 
 /// The stage of a rollout.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema, strum::IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
 #[schema(as = RolloutStateWord)]
+#[strum(serialize_all = "snake_case")]
 pub enum RolloutState {
     /// No kitchen has the change yet.
     Scheduled,
@@ -57,12 +58,7 @@ pub enum RolloutState {
 impl RolloutState {
     /// Returns the name used on the wire.
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Scheduled => "scheduled",
-            Self::Trial => "trial",
-            Self::Released => "released",
-            Self::RolledBack => "rolled_back",
-        }
+        self.into()
     }
 }
 

@@ -7,9 +7,12 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 /// State of an order. The variants are sorted by progress, so that outdated reports can be recognized.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema, strum::IntoStaticStr,
+)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 #[schema(as = OrderStatusWord)]
+#[strum(serialize_all = "SCREAMING_SNAKE_CASE")]
 pub enum State {
     /// The order is not currently assigned to a kitchen.
     Waiting,
@@ -47,17 +50,7 @@ impl State {
 
     /// Returns the name used on the wire and in the database.
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Waiting => "WAITING",
-            Self::Assigned => "ASSIGNED",
-            Self::Accepted => "ACCEPTED",
-            Self::Starting => "STARTING",
-            Self::InProgress => "IN_PROGRESS",
-            Self::Ready => "READY",
-            Self::Collected => "COLLECTED",
-            Self::Cancelled => "CANCELLED",
-            Self::Failed => "FAILED",
-        }
+        self.into()
     }
 
     /// Returns the value for the API's `classic_status` field: new, in_progress, completed or failed.

@@ -79,8 +79,11 @@ pub enum TokenRoleWord {
 }
 
 /// Access rights of a token.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema, strum::IntoStaticStr,
+)]
 #[serde(rename_all = "lowercase")]
+#[strum(serialize_all = "lowercase")]
 pub enum Role {
     /// May access only its own orders.
     Client,
@@ -93,11 +96,7 @@ pub enum Role {
 impl Role {
     /// Returns the name used in the database and in error responses.
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Client => "client",
-            Self::Kitchen => "kitchen",
-            Self::Operator => "operator",
-        }
+        self.into()
     }
 
     pub fn from_word(word: &str) -> Option<Self> {

@@ -48,7 +48,7 @@ pub async fn exchange(
     refuse_others(&caller.holder, &kitchen)?;
     let place = backend.limits.exchanges.take(caller.key());
     let waiting = if place.is_some() { Waiting::UpTo(query.wait_ms) } else { Waiting::No };
-    let answer = backend.exchange(&kitchen, &request, waiting).await?;
+    let answer = backend.exchange.exchange(&kitchen, &request, waiting).await?;
     check_again(&backend, &caller).await?;
     Ok((Extension(StayConnected::default()), JsonBody(answer)))
 }

@@ -60,7 +60,7 @@ pub async fn readyz(State(backend): State<Backend>) -> Result<&'static str, Prob
 /// `POST /v1/ticks`: does the periodic work once. A scheduler calls this for a serverless backend.
 #[utoipa::path(post, path = "/v1/ticks", operation_id = "tick", tag = "operation", responses((status = 204)))]
 pub async fn tick(State(backend): State<Backend>, Operator(_): Operator) -> Result<StatusCode, Problem> {
-    backend.tick().await?;
+    backend.serverless.tick().await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

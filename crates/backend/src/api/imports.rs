@@ -18,8 +18,8 @@ use super::problems::{Kind, Problem};
 use super::refused_imports;
 use super::views::OrderView;
 use crate::import::{
-    Import, ImportError, Intent, Mapping, Platform, StatusUpdate, export_status_with, import_order, read_due_time,
-    read_key, read_origin,
+    Import, ImportError, Intent, Mapping, Platform, StatusUpdate, export_status, import_order, read_due_time, read_key,
+    read_origin,
 };
 use crate::orders::importing::{ImportRefusal, Imported, Source};
 use crate::orders::order::State as OrderState;
@@ -177,8 +177,8 @@ async fn cancel(
     entry: AuditEntry,
 ) -> Result<Response, Problem> {
     let cancelled = match &arrival.sender {
-        Some(sender) => backend.cancel_for(sender, id, entry).await,
-        None => backend.cancel(id, entry).await,
+        Some(sender) => backend.orders.cancel_for(sender, id, entry).await,
+        None => backend.orders.cancel(id, entry).await,
     };
     match cancelled {
         Err(CancelError::Unknown(_)) => Ok(StatusCode::NO_CONTENT.into_response()),
@@ -255,7 +255,7 @@ pub(super) fn write_status(
     version: Option<u64>,
 ) -> Result<StatusUpdate, ImportError> {
     let statuses = backend.options().imports.get(&Platform::TastyIgniter).map(|mapping| mapping.statuses.clone());
-    export_status_with(reference, state, reason, version, &statuses.unwrap_or_default())
+    export_status(reference, state, reason, version, &statuses.unwrap_or_default())
 }
 
 impl From<ImportError> for Problem {

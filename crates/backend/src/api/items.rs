@@ -57,7 +57,7 @@ pub async fn replace_items(
         return Err(Problem::new(Kind::Invalid, fault));
     }
     let edit = OrderEdit { items: Some(body.items), previous_items: body.previous_items, ..OrderEdit::default() };
-    let row = backend.edit_order(&find(&backend, &client, &id).await?, edit, entry).await?;
+    let row = backend.orders.edit_order(&find(&backend, &client, &id).await?, edit, entry).await?;
     Ok(show_edited(&backend, &row))
 }
 
@@ -138,7 +138,7 @@ pub async fn edit(
     };
     let is_written = Allergy::default().read_notes(edit.note.as_deref().unwrap_or_default(), &[]);
     let is_mixed = (is_written || edit.names_allergy()) && (edit.items.is_some() || edit.ready_wall.is_some());
-    let edited = backend.edit_order(&find(&backend, &client, &id).await?, edit, entry).await;
+    let edited = backend.orders.edit_order(&find(&backend, &client, &id).await?, edit, entry).await;
     let row = edited.map_err(|error| Problem::from(error).warn_of_lost_allergy(is_mixed))?;
     Ok(show_edited(&backend, &row))
 }

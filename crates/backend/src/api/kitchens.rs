@@ -73,8 +73,8 @@ pub async fn put(
     };
     let (mode, urls, api_token) = (new.mode, new.urls, new.api_token.unwrap_or_default());
     let registration = Registration { id: id.clone(), name, place, mode, urls, api_token };
-    if backend.register_with(registration, changes, entry.clone()).await? && operator.is_root() {
-        let token = backend.renew_token(&id, entry).await?;
+    if backend.kitchens.register_with(registration, changes, entry.clone()).await? && operator.is_root() {
+        let token = backend.tokens.renew_token(&id, entry).await?;
         return Ok((StatusCode::CREATED, NO_STORE, JsonBody(KitchenTokenView { kitchen: id.to_string(), token }))
             .into_response());
     }
@@ -138,7 +138,7 @@ pub async fn renew_token(
 ) -> Result<Response, Problem> {
     find(&backend, &id).await?;
     require_root(&operator)?;
-    let token = backend.renew_token(&id, entry).await?;
+    let token = backend.tokens.renew_token(&id, entry).await?;
     Ok((NO_STORE, JsonBody(KitchenTokenView { kitchen: id.to_string(), token })).into_response())
 }
 

@@ -53,7 +53,7 @@ pub async fn place(
         return Err(Problem::new(Kind::Invalid, fault));
     }
     check_kitchen(&client, body.kitchen.as_ref())?;
-    let (row, created) = backend.place(id, body, &client.holder.owner(), entry).await?;
+    let (row, created) = backend.orders.place(id, body, &client.holder.owner(), entry).await?;
     let status = if created { StatusCode::CREATED } else { StatusCode::OK };
     let mut response = (status, JsonBody(PricedOrder::of(&row, &backend))).into_response();
     if let Some(location) = brigade_web::locate_order(&method, row.id.as_str()) {
@@ -157,7 +157,7 @@ pub async fn cancel(
     if client.group().is_some() {
         find(&backend, &client, &id).await?;
     }
-    let row = backend.cancel_for(&client.holder, &id, entry).await?;
+    let row = backend.orders.cancel_for(&client.holder, &id, entry).await?;
     Ok(JsonBody(OrderView::of(&row, &backend)))
 }
 
@@ -274,7 +274,7 @@ pub async fn quote(
         return Err(Problem::new(Kind::Invalid, fault));
     }
     check_kitchen(&client, body.kitchen.as_ref())?;
-    let choice = backend.quote(&body).await?;
+    let choice = backend.routing.quote(&body).await?;
     let (mut numbers, wall) = (choice.why.numbers, backend.core.now().wall);
     // An order for later is not made before its time.
     let due_in_ms = body.ready_wall().map_or(0, |ready_wall| ready_wall.saturating_sub(wall));

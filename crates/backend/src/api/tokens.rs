@@ -85,7 +85,7 @@ pub async fn add(
         TokenRoleWord::Operator => Role::Operator,
     };
     let new = NewToken { id: key_of(&headers)?, holder: Holder { role, name: body.name }, life_ms: body.life_ms };
-    let (row, token) = backend.issue_token_for_group(new, body.group, entry).await?;
+    let (row, token) = backend.tokens.issue_token(new, body.group, entry).await?;
     let status = if token.is_some() { StatusCode::CREATED } else { StatusCode::OK };
     Ok((status, NO_STORE, JsonBody(AddedView { token, stored: TokenView::of(row) })).into_response())
 }
@@ -106,5 +106,5 @@ pub async fn revoke(
     Extension(entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
 ) -> Result<JsonBody<TokenView>, Problem> {
-    Ok(JsonBody(TokenView::of(backend.revoke_token(&id, entry).await?)))
+    Ok(JsonBody(TokenView::of(backend.tokens.revoke_token(&id, entry).await?)))
 }

@@ -78,7 +78,7 @@ pub async fn put(
     let (generated, entry) = (webhook.secret.clone(), entry.with_detail(body.describe_change(&url)));
     backend
         .store()
-        .write(move |c| Box::pin(store::put_webhook_with_headers(c, webhook, body.rotate_secret, body.headers, entry)))
+        .write(move |c| Box::pin(store::put_webhook(c, webhook, body.rotate_secret, body.headers, entry)))
         .await?;
     let view = read_webhook(&backend, &id, Some(&generated)).await?;
     let status = if view.secret.is_some() { StatusCode::CREATED } else { StatusCode::OK };

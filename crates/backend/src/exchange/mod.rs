@@ -81,23 +81,23 @@ pub enum Waiting {
 }
 
 /// Talks to the kitchens.
-pub(crate) struct Exchange {
-    pub core: Arc<Core>,
-    pub kitchens: Arc<Kitchens>,
-    pub sessions: Arc<Sessions>,
-    pub signals: ChangeSignals,
-    pub feed: Arc<Feed>,
-    pub keeper: Arc<Keeper>,
-    pub bulletins: bulletins::Outbox,
+pub struct Exchange {
+    pub(crate) core: Arc<Core>,
+    pub(crate) kitchens: Arc<Kitchens>,
+    pub(crate) sessions: Arc<Sessions>,
+    pub(crate) signals: ChangeSignals,
+    pub(crate) feed: Arc<Feed>,
+    pub(crate) keeper: Arc<Keeper>,
+    pub(crate) bulletins: bulletins::Outbox,
     /// Why this instance can't poll a kitchen, if a person must act.
-    pub poll_failures: parking_lot::Mutex<std::collections::BTreeMap<Id, String>>,
+    pub(crate) poll_failures: parking_lot::Mutex<std::collections::BTreeMap<Id, String>>,
     /// Cancelling this token ends all waiting exchanges.
-    pub stop: CancellationToken,
+    pub(crate) stop: CancellationToken,
 }
 
 impl Exchange {
     /// Performs one exchange: takes in the request and returns the response.
-    pub(crate) async fn exchange(
+    pub async fn exchange(
         self: &Arc<Self>,
         kitchen: &Id,
         request: &ExchangeRequest,

@@ -110,18 +110,8 @@ impl Platform {
 }
 
 /// Builds a status update for an imported order. `reference` comes from `import_order`. `version` is the order's current version, which
-/// only Square needs.
+/// only Square needs. `statuses` are those of a TastyIgniter.
 pub fn export_status(
-    reference: &str,
-    state: State,
-    reason: &str,
-    version: Option<u64>,
-) -> Result<StatusUpdate, ImportError> {
-    export_status_with(reference, state, reason, version, &Statuses::default())
-}
-
-/// Like `export_status`, for a TastyIgniter with its own statuses.
-pub fn export_status_with(
     reference: &str,
     state: State,
     reason: &str,

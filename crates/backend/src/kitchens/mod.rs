@@ -5,7 +5,7 @@ pub(crate) mod details;
 pub(crate) mod directory;
 mod figures;
 mod nearby;
-pub(crate) mod overview;
+pub mod overview;
 pub(crate) mod profile;
 mod refreshing;
 pub(crate) mod registering;
@@ -27,18 +27,18 @@ use directory::Directory;
 use session::Sessions;
 
 /// Registers kitchens, and keeps the directory in step with the database.
-pub(crate) struct Kitchens {
-    pub core: Arc<Core>,
-    pub directory: Arc<Mutex<Directory>>,
-    pub sessions: Arc<Sessions>,
-    pub signals: ChangeSignals,
+pub struct Kitchens {
+    pub(crate) core: Arc<Core>,
+    pub(crate) directory: Arc<Mutex<Directory>>,
+    pub(crate) sessions: Arc<Sessions>,
+    pub(crate) signals: ChangeSignals,
     /// Wakes the keeper before its next scheduled round.
-    pub keeper_wake: Arc<Notify>,
+    pub(crate) keeper_wake: Arc<Notify>,
 }
 
 impl Kitchens {
     /// A panic does not poison the lock. That is safe: the directory is only a hint, and is refreshed every second.
-    pub fn directory(&self) -> MutexGuard<'_, Directory> {
+    pub(crate) fn directory(&self) -> MutexGuard<'_, Directory> {
         self.directory.lock()
     }
 }

@@ -76,7 +76,7 @@ struct Ranked<'a> {
 
 impl Kitchens {
     /// Returns one page of the kitchens for which `is_visible` is true.
-    pub(crate) async fn list_overview(
+    pub async fn list_overview(
         &self,
         query: &OverviewQuery,
         limit: usize,

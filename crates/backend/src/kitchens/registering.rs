@@ -31,12 +31,12 @@ struct ProfileChanges {
 
 impl Kitchens {
     /// Adds a kitchen, or updates its registration. Returns true if the kitchen is new.
-    pub(crate) async fn register(&self, registration: Registration, entry: AuditEntry) -> Result<bool, Error> {
+    pub async fn register(&self, registration: Registration, entry: AuditEntry) -> Result<bool, Error> {
         self.store_kitchen(registration, ProfileChanges { area: None, groups: None }, true, entry).await
     }
 
     /// Like `register`, but first applies `changes` to the registration and to the kitchen's area and groups.
-    pub(crate) async fn register_with(
+    pub async fn register_with(
         &self,
         mut registration: Registration,
         changes: KitchenChanges,

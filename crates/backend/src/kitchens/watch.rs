@@ -59,18 +59,6 @@ impl Watch {
         (now_ms.saturating_sub(seen.since_ms) >= span_ms).then_some(seen.beat)
     }
 
-    /// Returns all kitchens whose leases have provably expired, each with its exchange counter.
-    pub fn leases_over(&self, margin_ms: u64, now_ms: u64) -> Vec<(Id, u64)> {
-        let over = |kitchen: &Id| self.lease_over(kitchen, margin_ms, now_ms).map(|beat| (kitchen.clone(), beat));
-        self.seen.keys().filter_map(over).collect()
-    }
-
-    /// Returns the kitchens that have been silent for at least `span_ms`, as seen by this instance.
-    pub fn silent_for(&self, span_ms: u64, now_ms: u64) -> Vec<Id> {
-        let silent = |seen: &Seen| now_ms.saturating_sub(seen.since_ms) >= span_ms;
-        self.seen.iter().filter(|(_, seen)| silent(seen)).map(|(kitchen, _)| kitchen.clone()).collect()
-    }
-
     /// Returns the kitchens with their exchange counters.
     pub(crate) fn list_beats(&self) -> impl Iterator<Item = (&Id, u64)> {
         self.seen.iter().map(|(kitchen, seen)| (kitchen, seen.beat))

@@ -151,7 +151,7 @@ impl OrderEdit {
 
 impl Orders {
     /// Asks the order's kitchen to carry out an edit, and returns the order. An order that is waiting is edited by the keeper's next round.
-    pub(crate) async fn edit_order(
+    pub async fn edit_order(
         &self,
         row: &OrderRow,
         edit: OrderEdit,

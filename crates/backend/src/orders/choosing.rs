@@ -126,7 +126,7 @@ impl Routing {
     }
 
     /// Estimates when and where an order would be ready. Stores nothing.
-    pub(crate) async fn quote(&self, body: &NewOrder) -> Result<Choice, PlaceError> {
+    pub async fn quote(&self, body: &NewOrder) -> Result<Choice, PlaceError> {
         let wall = self.core.now().wall;
         check_ready_time(body.ready_wall(), wall)?;
         Ok(self.find_kitchen(Demand::new(None, body, wall)).await?.choice)

@@ -26,12 +26,7 @@ impl Orders {
 
     /// Cancels an order on behalf of a caller. If the order does not exist or is not visible to the caller, stores the cancellation and
     /// fails with `Unknown`.
-    pub(crate) async fn cancel_for(
-        &self,
-        caller: &Holder,
-        order: &Id,
-        entry: AuditEntry,
-    ) -> Result<OrderRow, CancelError> {
+    pub async fn cancel_for(&self, caller: &Holder, order: &Id, entry: AuditEntry) -> Result<OrderRow, CancelError> {
         let scope = caller.scope();
         let is_visible = |row: OrderRow| scope.as_ref().is_none_or(|owner| *owner == row.client);
         if !self.core.store().order(order).await?.is_some_and(is_visible) {

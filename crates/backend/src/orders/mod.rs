@@ -38,26 +38,26 @@ use crate::kitchens::directory::Directory;
 use crate::signals::ChangeSignals;
 
 /// Places, edits, cancels and reassigns orders.
-pub(crate) struct Orders {
-    pub core: Arc<Core>,
-    pub routing: Arc<Routing>,
-    pub signals: ChangeSignals,
+pub struct Orders {
+    pub(crate) core: Arc<Core>,
+    pub(crate) routing: Arc<Routing>,
+    pub(crate) signals: ChangeSignals,
 }
 
 /// Chooses kitchens, and makes quotes, forecasts and menus. It stores nothing.
-pub(crate) struct Routing {
-    pub core: Arc<Core>,
-    pub directory: Arc<Mutex<Directory>>,
-    pub details: DetailLoader,
+pub struct Routing {
+    pub(crate) core: Arc<Core>,
+    pub(crate) directory: Arc<Mutex<Directory>>,
+    pub(crate) details: DetailLoader,
 }
 
 impl Routing {
-    pub fn directory(&self) -> MutexGuard<'_, Directory> {
+    pub(crate) fn directory(&self) -> MutexGuard<'_, Directory> {
         self.directory.lock()
     }
 
     /// Brings the details of allergens in the directory up to date.
-    pub async fn load_details(&self) {
+    pub(crate) async fn load_details(&self) {
         Box::pin(self.details.load_details(&self.core, &self.directory)).await;
     }
 }

@@ -46,7 +46,7 @@ impl Note {
 
 impl Orders {
     /// Places an order idempotently. Returns the row, and whether this call created it.
-    pub(crate) async fn place(
+    pub async fn place(
         &self,
         id: Id,
         body: NewOrder,

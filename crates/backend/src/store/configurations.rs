@@ -47,12 +47,8 @@ impl Store {
         rows.iter().map(|row| Ok((text(row, "kitchen")?, configuration_of(row)?))).collect()
     }
 
-    /// Returns the kitchen ID and version of each document. The kitchen ID is `""` for the global document, and `@NAME` for a group.
-    pub async fn configuration_versions(&self) -> Result<Vec<(String, u64)>, Error> {
-        self.versions_from(0).await
-    }
-
-    /// Like `configuration_versions`, but omits versions below `lowest`.
+    /// Returns the kitchen ID and version of each document from version `lowest` on. The ID is `""` for the global document, and `@NAME`
+    /// for a group.
     pub(crate) async fn versions_from(&self, lowest: u64) -> Result<Vec<(String, u64)>, Error> {
         let query = sqlx::query("SELECT kitchen, version FROM configurations WHERE version >= $1 ORDER BY version");
         let rows = query.bind(int(lowest)).fetch_all(&self.read).await?;

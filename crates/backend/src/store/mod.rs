@@ -76,7 +76,7 @@ pub use orders::{
 };
 pub use tokens::{Holder, Role, TokenRow, add_token, record_use, remove_token, remove_tokens, take_token, token_in};
 pub(crate) use upgrades::{end_switch_order, order_switches};
-pub use webhooks::{put_webhook, remove_webhook};
+pub use webhooks::remove_webhook;
 
 pub(crate) use alerts::record_alert;
 pub(crate) use backup::{locate_database, verify_backup};
@@ -109,7 +109,7 @@ pub(crate) use renewal::Renewal;
 pub(crate) use retention::{delete_old_logs, delete_old_orders, erase_guests, merge_counts};
 pub(crate) use rollouts::{list_unfinished_rollouts, put_rollout, rollout_in};
 pub(crate) use tallies::{Tally, add_tally, prune_tallies};
-pub(crate) use webhooks::put_webhook_with_headers;
+pub(crate) use webhooks::put_webhook;
 
 /// A connection inside a transaction.
 pub type Connection = AnyConnection;

@@ -66,17 +66,8 @@ impl Store {
 }
 
 /// Adds or changes a webhook. An existing one keeps its secret, unless `rotate_secret` is set.
-pub async fn put_webhook(
-    connection: &mut AnyConnection,
-    new: Webhook,
-    rotate_secret: bool,
-    entry: AuditEntry,
-) -> Result<(), Error> {
-    put_webhook_with_headers(connection, new, rotate_secret, None, entry).await
-}
-
-/// Like `put_webhook`. If there are `headers`, they replace those that the receiver requires.
-pub(crate) async fn put_webhook_with_headers(
+/// If there are `headers`, they replace those that the receiver requires.
+pub(crate) async fn put_webhook(
     connection: &mut AnyConnection,
     mut new: Webhook,
     rotate_secret: bool,

@@ -115,7 +115,7 @@ both! {
         site.first.age_orders(48 * HOUR).await;
         site.options.guests_keep_days = 1;
         let api = site.another().await;
-        api.backend.prune().await.unwrap();
+        api.backend.housekeeping.prune().await.unwrap();
         assert!(!format!("{:?}", api.backend.store().order(&id("o1")).await.unwrap().unwrap()).contains("nuts"));
     }
 }

@@ -58,13 +58,13 @@ impl Instance {
 
     /// Advances the monotonic clock until the leases of all kitchens except `living` have expired, and runs the keeper.
     pub async fn expire_leases(&self, living: &mut [&mut Line]) {
-        self.backend.round().await.unwrap();
+        self.backend.keeper.round().await.unwrap();
         self.ahead_ms.fetch_add(HOUR, std::sync::atomic::Ordering::Relaxed);
         for line in living {
             line.turn(0).await;
         }
         for _ in 0..2 {
-            self.backend.round().await.unwrap();
+            self.backend.keeper.round().await.unwrap();
         }
     }
 
@@ -73,6 +73,6 @@ impl Instance {
         let sql = "UPDATE orders SET changed_wall = changed_wall - $1, placed_wall = placed_wall - $1";
         let query = sqlx::query(sql).bind(ms as i64);
         self.backend.store().write(move |c| Box::pin(async move { Ok(query.execute(c).await?) })).await.unwrap();
-        self.backend.round().await.unwrap();
+        self.backend.keeper.round().await.unwrap();
     }
 }

@@ -1,7 +1,7 @@
 //! Tests the importers and their routes, using the files in tests/golden/imports.
 
 use brigade_backend::import::{Import, ImportError, Intent, Mapping, export_status, import_order};
-use brigade_backend::order::State;
+use brigade_backend::orders::order::State;
 use brigade_net::clock::wall_ms;
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -46,8 +46,9 @@ fn orders_and_status_updates_match_golden_files() {
             panic!("{platform}")
         };
         assert_eq!(order.fault(), None);
-        let export =
-            |state: State| (state.as_str(), json!(export_status(&order.reference, state, "", Some(4)).unwrap()));
+        let export = |state: State| {
+            (state.as_str(), json!(export_status(&order.reference, state, "", Some(4), &Default::default()).unwrap()))
+        };
         let result = json!({ "order": order, "updates": Value::from_iter(State::ALL.map(export)) });
         if std::env::var_os("UPDATE_GOLDEN").is_some() {
             std::fs::write(format!("{GOLDEN}/{platform}.expected.json"), format!("{result:#}\n")).unwrap();

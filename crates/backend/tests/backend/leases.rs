@@ -31,7 +31,7 @@ impl Site {
     async fn advance(&self, ms: u64, two: &mut Line) {
         self.first.ahead_ms.fetch_add(ms, Ordering::Relaxed);
         two.turn(0).await;
-        self.first.backend.round().await.unwrap();
+        self.first.backend.keeper.round().await.unwrap();
     }
 
     async fn kitchen_of(&self, order: &str) -> String {
@@ -120,13 +120,13 @@ both! {
         two.url.clone_from(&fresh.url);
         fresh.ahead_ms.fetch_add(305_000, Ordering::Relaxed);
         two.turn(0).await;
-        fresh.backend.round().await.unwrap();
+        fresh.backend.keeper.round().await.unwrap();
         assert_eq!(site.kitchen_of("o1").await, "k1");
         // The first instance's bulletin about the kitchen's last contact may arrive at any time, and then counts as a new contact.
         wait_for("the move", async || {
             fresh.ahead_ms.fetch_add(30_000, Ordering::Relaxed);
             two.send(&two.kitchen.request(), 0).await;
-            fresh.backend.round().await.unwrap();
+            fresh.backend.keeper.round().await.unwrap();
             site.kitchen_of("o1").await == "k2"
         })
         .await;
@@ -149,7 +149,7 @@ both! {
         site.first.place("o1").await;
         one.turn(0).await;
         site.first.ahead_ms.fetch_add(400_000, Ordering::Relaxed);
-        site.first.backend.round().await.unwrap();
+        site.first.backend.keeper.round().await.unwrap();
         assert_eq!(site.kitchen_of("o1").await, "k1");
         one.turn(0).await;
         assert_eq!(one.turn(0).await.revoked, []);

@@ -73,11 +73,11 @@ both! {
         let (api, mut line) = (&site.first, site.first.register("k1").await);
         line.kitchen.logs = (1..=500).map(write_line).collect();
         line.turn(0).await;
-        api.backend.prune().await.unwrap();
+        api.backend.housekeeping.prune().await.unwrap();
         let page = api.get("/v1/logs?limit=1000").await;
         assert_eq!(column(&page, "text").len(), 500);
         api.execute("UPDATE log_batches SET received_wall = 1").await;
-        api.backend.prune().await.unwrap();
+        api.backend.housekeeping.prune().await.unwrap();
         let subjects = api.backend.store().write(|c| Box::pin(async { Ok(sqlx::query("SELECT * FROM log_subjects").fetch_all(c).await?) }));
         assert_eq!((subjects.await.unwrap().len(), &api.get("/v1/logs").await["items"]), (0, &json!([])));
         line.kitchen.logs = vec![LogLine { device: Some("a\0b".to_owned()), ..write_line(501) }];

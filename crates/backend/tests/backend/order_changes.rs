@@ -120,7 +120,7 @@ both! {
         line.kitchen.report_progress(&id("o1"), Progress::Returned);
         line.turn(0).await;
         assert_eq!(put(&site, "o1/items", json!({ "items": ["funghi"] })).await.0, 202);
-        site.first.backend.round().await.unwrap();
+        site.first.backend.keeper.round().await.unwrap();
         assert_eq!(site.first.get("/v1/orders/o1").await["items"], json!(["funghi"]));
     }
 

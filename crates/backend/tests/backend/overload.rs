@@ -26,7 +26,7 @@ both! {
 
         let (kitchen, waiting) = (&line.kitchen.id, brigade_backend::Waiting::No);
         let logs = ExchangeRequest { logs: vec![LogLine { index: 1, ..LogLine::default() }], ..line.kitchen.request() };
-        let refusal = api.backend.exchange(kitchen, &logs, waiting).await;
+        let refusal = api.backend.exchange.exchange(kitchen, &logs, waiting).await;
         assert!(matches!(refusal, Err(brigade_backend::ExchangeError::Overloaded(refusal)) if refusal.retry_after_s > 2));
 
         release.cancel();
@@ -41,9 +41,14 @@ async fn stalled_task_fails_readiness_and_later_liveness() {
     let dir = tempfile::tempdir().unwrap();
     let (clock, stop) = (std::sync::Arc::new(std::sync::atomic::AtomicU64::new(0)), CancellationToken::new());
     let (options, read) = (create_database(Kind::Sqlite, dir.path()).await.unwrap(), clock.clone());
-    let backend = Backend::open_with(options, std::sync::Arc::new(move || read.load(Ordering::Relaxed)), stop.clone())
-        .await
-        .unwrap();
+    let backend = Backend::open_with_clocks(
+        options,
+        std::sync::Arc::new(move || read.load(Ordering::Relaxed)),
+        std::sync::Arc::new(brigade_net::clock::wall_ms),
+        stop.clone(),
+    )
+    .await
+    .unwrap();
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     tokio::spawn(brigade_web::serve(listener, backend.router(), Default::default(), stop.clone()));

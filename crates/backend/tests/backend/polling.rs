@@ -123,7 +123,7 @@ both! {
         for (ms, expected) in [(305_000, "k1"), (10_000, "k2")] {
             site.first.ahead_ms.fetch_add(ms, Relaxed);
             other.turn(0).await;
-            site.first.backend.round().await.unwrap();
+            site.first.backend.keeper.round().await.unwrap();
             assert_eq!(kitchen().await, expected);
         }
         // The kitchen reports STARTING before it learns that the order was moved.

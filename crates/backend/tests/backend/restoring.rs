@@ -193,12 +193,12 @@ scenes! {
         scene.api().delete(&scene.api().client, "/v1/orders/cancelled").await;
         scene.one.kitchen.report_progress(&id("moved"), Progress::Returned);
         scene.one.finish().await;
-        scene.api().backend.round().await.unwrap();
+        scene.api().backend.keeper.round().await.unwrap();
         scene.two.finish().await;
         assert_eq!(scene.two.kitchen.started, [Held { order: id("moved"), assignment: 2 }]);
         scene.restore().await;
         scene.check_in().await;
-        scene.api().backend.round().await.unwrap();
+        scene.api().backend.keeper.round().await.unwrap();
         scene.one.finish().await;
         assert_eq!((scene.api().status("cancelled").await, scene.api().status("moved").await), ("CANCELLED".into(), "READY".into()));
         assert_eq!(scene.one.kitchen.started, []);

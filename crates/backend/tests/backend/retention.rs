@@ -27,12 +27,12 @@ both! {
         }
         place(&site, "open").await;
         site.first.execute("UPDATE orders SET placed_wall = 1, changed_wall = 1, state = 'IN_PROGRESS' WHERE id = 'open'").await;
-        site.first.backend.prune().await.unwrap();
+        site.first.backend.housekeeping.prune().await.unwrap();
         assert_eq!(column(&site.first.get("/v1/orders").await, "guest_name"), ["Guest"; 4]);
 
         (site.options.guests_keep_days, site.options.orders_keep_days) = (10, 30);
         let api = site.another().await;
-        api.backend.prune().await.unwrap();
+        api.backend.housekeeping.prune().await.unwrap();
         let page = api.get("/v1/orders").await;
         assert_eq!(column(&page, "id"), ["recent", "old", "open"]);
         let has_guest = |order: &Value| order.to_string().contains("Guest") || order.to_string().contains("52.5,");
@@ -60,7 +60,7 @@ both! {
         assert_eq!(export(&api.client, "?from=2026-01-02").await, 600);
         assert_eq!(export(&api.client, "?kitchen=k1&status=ready").await, 600);
         assert_eq!(api.read(&api.client, "/v1/exports/orders?from=yesterday").await.0, 400);
-        api.backend.prune().await.unwrap();
+        api.backend.housekeeping.prune().await.unwrap();
         assert_eq!(api.get("/v1/statistics").await["orders"], json!({ "ready": 700, "failed": 700 }));
     }
 }

@@ -71,12 +71,12 @@ both! {
         let is_in = async |state: &str| api.get("/v1/rollouts/r1").await["state"] == state;
         wait_for("the trial", || is_in("trial")).await;
         // The instance reads the new version just after the step is committed.
-        api.backend.round().await.unwrap();
+        api.backend.keeper.round().await.unwrap();
         assert!(pilot.turn(0).await.configuration.unwrap().settings.is_empty());
         let mut request = pilot.kitchen.request();
         request.configuration_refused = Some("no oven can bake it".to_owned());
         pilot.send(&request, 0).await;
-        api.backend.round().await.unwrap();
+        api.backend.keeper.round().await.unwrap();
         assert!(api.get("/v1/rollouts/r1").await["held"].as_str().unwrap().contains("no oven"));
         assert_eq!(receive_bake(&mut other).await, None);
         pilot.turn(0).await;

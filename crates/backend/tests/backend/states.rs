@@ -3,7 +3,7 @@
 
 use std::fmt::Write;
 
-use brigade_backend::order::{Input, Standing, State, Verdict};
+use brigade_backend::orders::order::{Input, Standing, State, Verdict};
 use brigade_protocol::exchange::Progress;
 
 use super::kitchen::id;

@@ -166,7 +166,11 @@ impl Instance {
         tokio::spawn(serve(listener, backend.router(), Limits::default(), stop.clone()));
         tokio::spawn(backend.clone().run(Dialer::plain(), stop.clone()));
         let token = |role, name: &str| {
-            backend.issue_token(NewToken::new(Holder { role, name: name.to_owned() }, None), AuditEntry::default())
+            backend.tokens.issue_token(
+                NewToken::new(Holder { role, name: name.to_owned() }, None),
+                None,
+                AuditEntry::default(),
+            )
         };
         let operator = token(Role::Operator, "ann").await.unwrap().1.unwrap();
         let client = token(Role::Client, "shop").await.unwrap().1.unwrap();

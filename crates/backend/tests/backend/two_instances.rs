@@ -120,8 +120,8 @@ async fn order_is_started_by_exactly_one_kitchen() {
         let line = one.register(&format!("k{n}")).await;
         kitchens.push(tokio::spawn(simulate_kitchen(line, urls.clone(), one.client.clone(), n + 1, stop.clone())));
     }
-    one.backend.round().await.unwrap();
-    two.backend.round().await.unwrap();
+    one.backend.keeper.round().await.unwrap();
+    two.backend.keeper.round().await.unwrap();
     let place = |n: u32| {
         let at = [&one, &two][n as usize % 2];
         async move { at.place(&format!("o{n}")).await.0.is_success() }

@@ -112,8 +112,7 @@ impl<'a> Link<'a> {
         let cluster = self.ask(url, "/v1/cluster").await?;
         let headline = super::super::alarm::read_headline(self.client, url).await;
         let devices = self.ask(url, "/v1/devices?consistency=stale").await?;
-        let orders =
-            self.ask(url, "/v1/orders?status=active&order=oldest&limit=100&consistency=stale").await?;
+        let orders = self.ask(url, "/v1/orders?status=active&order=oldest&limit=100&consistency=stale").await?;
         let incidents = self.ask(url, "/v1/incidents?open=true&consistency=stale").await?;
         let statistics = self.ask(url, "/v1/statistics?consistency=stale").await?;
         let is_cut_off = self.client.read(url, "/readyz", TIMEOUT).await.is_err();

@@ -22,7 +22,7 @@ pub async fn issue_code(options: Options, kitchen: Option<&Id>, life_ms: u64) ->
     let fingerprint = read_authority(&options)?.as_deref().map(compute_fingerprint);
     let urls = options.urls.iter().map(|url| url.trim_end_matches('/').to_owned()).collect();
     let code = Code { kind: Kind::Backend, secret: Secret::draw(), fingerprint, urls };
-    super::open(options).await?.invite_kitchen(&code.secret.to_string(), kitchen, life_ms).await?;
+    super::open(options).await?.tokens.invite_kitchen(&code.secret.to_string(), kitchen, life_ms).await?;
     Ok(code)
 }
 

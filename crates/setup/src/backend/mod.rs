@@ -289,7 +289,7 @@ async fn print_token(
     };
     let new = NewToken::new(Holder { role, name }, life_ms);
     let entry = AuditEntry::of_command("add_token", format!("tokens/{}", new.id));
-    let (_, secret) = open(options).await?.issue_token_for_group(new, group, entry).await?;
+    let (_, secret) = open(options).await?.tokens.issue_token(new, group, entry).await?;
     println!("{}", secret.context("the generated token ID is already in use: try again")?);
     Ok(())
 }
@@ -303,7 +303,7 @@ async fn list_tokens(options: Options) -> Result<()> {
 async fn revoke_token(options: Options, id: protocol::Id, confirm: &Confirm) -> Result<()> {
     confirm.ask(&format!("revoke token {id} permanently"))?;
     let entry = AuditEntry::of_command("revoke_token", format!("tokens/{id}"));
-    let row = open(options).await?.revoke_token(&id, entry).await?;
+    let row = open(options).await?.tokens.revoke_token(&id, entry).await?;
     println!("Revoked token {id}, owned by {}", row.holder);
     Ok(())
 }
@@ -317,12 +317,13 @@ async fn register(options: Options, kitchen: protocol::Id, token_file: Option<&P
         let (name, urls, api_token) = (kitchen.to_string(), Vec::new(), String::new());
         let id = kitchen.clone();
         backend
+            .kitchens
             .register(Registration { id, name, place: None, mode: Mode::Pull, urls, api_token }, entry.clone())
             .await?;
     }
     match token {
-        Some(token) => backend.set_token(&kitchen, &token, entry).await?,
-        None => println!("{}", backend.renew_token(&kitchen, entry).await?),
+        Some(token) => backend.tokens.set_token(&kitchen, &token, entry).await?,
+        None => println!("{}", backend.tokens.renew_token(&kitchen, entry).await?),
     }
     Ok(())
 }

@@ -51,7 +51,7 @@ pub async fn measure(args: &Args) -> Result<Figures> {
         store.write(move |c| Box::pin(async move { Ok(sqlx::raw_sql(sql).execute(c).await?) })).await?;
         // A running backend merges its counts every minute.
         let options = Options { database: chain.database.url.clone(), ..Options::default() };
-        brigade_backend::Backend::open(options, Default::default()).await?.prune().await?;
+        brigade_backend::Backend::open(options, Default::default()).await?.housekeeping.prune().await?;
         let mut medians = Vec::new();
         for (token, path) in REQUESTS {
             medians.push(time_request(&chain, token, path).await?);

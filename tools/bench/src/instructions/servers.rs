@@ -150,7 +150,13 @@ fn open_chain(rig: &Rig) -> Result<SteppedKitchen> {
     let periodic_work = CancellationToken::new();
     let address = rig.server.block_on(async {
         SteppedKitchen::register(&Store::open(&options).await?).await?;
-        let backend = Backend::open_with(options, Arc::new(|| 1_000_000), CancellationToken::new()).await?;
+        let backend = Backend::open_with_clocks(
+            options,
+            Arc::new(|| 1_000_000),
+            Arc::new(brigade_net::clock::wall_ms),
+            CancellationToken::new(),
+        )
+        .await?;
         tokio::spawn(backend.clone().run(Dialer::plain(), periodic_work.clone()));
         listen(backend.router()).await
     })?;

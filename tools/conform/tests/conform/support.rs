@@ -19,7 +19,7 @@ pub async fn try_to_judge(
     hands: Hands,
     only: &[&str],
 ) -> Result<Report, Error> {
-    run(options(broker, kitchen, device, only), hands, |_: &Finding| {}).await
+    run(options(broker, kitchen, device, only), hands, None, |_: &Finding| {}).await
 }
 
 pub fn signing_key() -> SigningKey {
@@ -29,7 +29,7 @@ pub fn signing_key() -> SigningKey {
 /// Like `try_to_judge`, but signs all messages with `signing_key`.
 pub async fn judge_signed(broker: &str, kitchen: &str, device: &str, hands: Hands, only: &[&str]) -> Report {
     let options = Options { signing_key: Some(signing_key()), ..options(broker, kitchen, device, only) };
-    run(options, hands, |_: &Finding| {}).await.unwrap_or_else(|error| panic!("{device} of {kitchen}: {error}"))
+    run(options, hands, None, |_: &Finding| {}).await.unwrap_or_else(|error| panic!("{device} of {kitchen}: {error}"))
 }
 
 fn options(broker: &str, kitchen: &str, device: &str, only: &[&str]) -> Options {

@@ -5,9 +5,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use brigade_backend::order::{Input, Standing, Verdict};
-use brigade_backend::routing::{Candidate, KitchenState, Wanted, choose_kitchen};
-use brigade_backend::watch::Watch;
+use brigade_backend::kitchens::watch::Watch;
+use brigade_backend::orders::order::{Input, Standing, Verdict};
+use brigade_backend::orders::routing::{Candidate, KitchenState, Wanted, choose_kitchen};
 use brigade_kitchen::Millis;
 use brigade_protocol::Id;
 use brigade_protocol::exchange::{

@@ -2,8 +2,8 @@
 //! decision code (`request::of` and `answer::plan`). Messages can be lost or delayed, the link can break, and the backend can
 //! restart and lose everything except its database.
 
-use brigade_backend::order::{Input, Standing, State};
-use brigade_backend::watch::Watch;
+use brigade_backend::kitchens::watch::Watch;
+use brigade_backend::orders::order::{Input, Standing, State};
 use brigade_controller::leader::backend_sync::answer::plan;
 use brigade_controller::leader::backend_sync::request::{RequestContent, of, report};
 use brigade_kitchen::{Command, Epoch, Millis, OrderStatus};

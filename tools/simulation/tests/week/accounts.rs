@@ -1,6 +1,6 @@
 //! Compares the three records of each order after restores. It makes no demands on routing or punctuality, which `judge` checks.
 
-use brigade_backend::order::State;
+use brigade_backend::orders::order::State;
 use brigade_backend::store::OrderRow;
 
 use crate::judge::{Finding, Verdict, require};

@@ -62,7 +62,7 @@ impl<'a> Chain<'a> {
             let (id, name, urls, api_token) = (shop.id.parse().unwrap(), shop.id.to_owned(), Vec::new(), String::new());
             let registration = Registration { id, name, place: None, mode: Mode::Pull, urls, api_token };
             let profile = from_value(shop.write_profile()).unwrap();
-            backend.register_with(registration, profile, AuditEntry::default()).await.unwrap();
+            backend.kitchens.register_with(registration, profile, AuditEntry::default()).await.unwrap();
         }
         let sites = plans.iter().enumerate().map(|(index, plan)| Site::open(index, plan)).collect();
         Self { story, dir, clocks, backend, sites, backups: BTreeMap::new(), record: Record::default() }
@@ -75,7 +75,7 @@ impl<'a> Chain<'a> {
             crate::happenings::play_minute(site, story, wall, record);
             site.call(backend, story, wall, record).await;
         }
-        backend.round().await.unwrap();
+        backend.keeper.round().await.unwrap();
         for order in &story.orders {
             if let Some(kitchen) = serve_guest(backend, order, wall, record).await {
                 let site = sites.iter_mut().find(|site| site.shop().id == kitchen).unwrap();

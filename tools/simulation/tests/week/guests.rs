@@ -37,7 +37,7 @@ async fn send_afterthought(
         Afterthought::Resend => return place(backend, order).await.is_ok(),
         Afterthought::Cancel => {
             let shop = Holder { role: Role::Client, name: "shop".to_owned() };
-            let cancelled = backend.cancel_for(&shop, &order.id.parse().unwrap(), AuditEntry::default()).await;
+            let cancelled = backend.orders.cancel_for(&shop, &order.id.parse().unwrap(), AuditEntry::default()).await;
             // The backend promises to remember the cancellation of an order that it does not know.
             return matches!(cancelled, Ok(_) | Err(CancelError::Unknown(_)));
         }
@@ -45,6 +45,7 @@ async fn send_afterthought(
     let Some(row) = row else { return false };
     let items = pizzas.map(|pizzas| vec!["margherita".parse().unwrap(); pizzas]);
     backend
+        .orders
         .edit_order(row, OrderEdit { items, ready_wall, ..OrderEdit::default() }, AuditEntry::default())
         .await
         .is_ok()
@@ -52,7 +53,7 @@ async fn send_afterthought(
 
 async fn place(backend: &Backend, order: &GuestOrder) -> Result<OrderRow, PlaceError> {
     let (id, body) = (order.id.parse().unwrap(), from_value(write_order(order)).unwrap());
-    Ok(backend.place(id, body, "shop", AuditEntry::default()).await?.0)
+    Ok(backend.orders.place(id, body, "shop", AuditEntry::default()).await?.0)
 }
 
 fn write_order(order: &GuestOrder) -> Value {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use brigade_backend::PlaceError;
-use brigade_backend::order::State;
+use brigade_backend::orders::order::State;
 use brigade_backend::store::OrderRow;
 
 use crate::record::{Packed, Record, count_kept};

@@ -125,7 +125,7 @@ impl<'a> Site<'a> {
                 let (index, event, text) = (kitchen.meta().index, "line".to_owned(), String::new());
                 asked.logs.push(LogLine { index, wall, event, order: None, device: None, text });
             }
-            let answered = backend.exchange(&id, &asked, Waiting::No).await.unwrap();
+            let answered = backend.exchange.exchange(&id, &asked, Waiting::No).await.unwrap();
             assert!(answered.acknowledged <= kitchen.meta().feed_last, "the kitchen would ignore {answered:?}");
             self.follow(&answered, wall, record);
             record.calls.insert((self.index, wall));

@@ -7,6 +7,7 @@ use jiff::ToSpan;
 
 use brigade_api::Language;
 use brigade_api::kitchen::report::KitchenReport;
+use brigade_backend::kitchens::overview::OverviewQuery;
 use brigade_report::{Period, build_report, write_csv, write_workbook};
 use brigade_web::calendar::Calendar;
 
@@ -36,7 +37,8 @@ pub async fn compare_views(chain: &Chain<'_>, books: &Books) {
         );
     }
     for days in 1..=u64::from(DAYS) {
-        let compared = chain.backend.compare_kitchens(days).await.unwrap();
+        let query = OverviewQuery { days: Some(days), ..OverviewQuery::default() };
+        let compared = chain.backend.kitchens.list_overview(&query, usize::MAX, |_| true).await.unwrap();
         for site in &chain.sites {
             let it = sum_days(books, site.index, today - (days as i64 - 1).days(), today);
             let id = site.shop().id;

@@ -8,7 +8,7 @@ use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
 use brigade::cli::local::{Plan, Processes, Site, processes, wait_until_open};
 use brigade::config::BackendConfig;
-use brigade_backend::order::State as OrderState;
+use brigade_backend::orders::order::State as OrderState;
 use brigade_backend::store::{AuditEntry, Mode, Registration};
 use brigade_backend::{Backend, Options};
 use parking_lot::Mutex;
@@ -44,8 +44,12 @@ async fn record() -> Recording {
     let options = Options { database: format!("sqlite://{}/backend.db", dir.path().display()), ..Options::default() };
     let backend = Backend::open(options, Default::default()).await.unwrap();
     let (id, (name, place, urls, api_token)) = ("k1".parse().unwrap(), Default::default());
-    backend.register(Registration { id, name, place, mode: Mode::Pull, urls, api_token }, entry()).await.unwrap();
-    let token = backend.renew_token(&"k1".parse().unwrap(), entry()).await.unwrap();
+    backend
+        .kitchens
+        .register(Registration { id, name, place, mode: Mode::Pull, urls, api_token }, entry())
+        .await
+        .unwrap();
+    let token = backend.tokens.renew_token(&"k1".parse().unwrap(), entry()).await.unwrap();
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let connection = Some(BackendConfig::pull(vec![format!("http://{}", listener.local_addr().unwrap())], token));
     let router = backend.router().layer(from_fn_with_state(tape.clone(), tap));
@@ -62,11 +66,11 @@ async fn record() -> Recording {
     let (mut kitchen, client) = (Processes::start(&site).unwrap(), site.client());
     wait_until_open(&client, &site, &mut kitchen, &Default::default()).await.unwrap();
     let body = serde_json::from_value(json!({ "items": ["margherita", "funghi"] })).unwrap();
-    wait_until("a quote", async || backend.quote(&body).await.is_ok()).await;
+    wait_until("a quote", async || backend.routing.quote(&body).await.is_ok()).await;
     let idle = backend.store().kitchens().await.unwrap().remove(0).report.unwrap();
 
     let (order, placed_at, placed_wall) = ("o1".parse().unwrap(), Instant::now(), brigade_net::clock::wall_ms());
-    backend.place("o1".parse().unwrap(), body, "shop", entry()).await.unwrap();
+    backend.orders.place("o1".parse().unwrap(), body, "shop", entry()).await.unwrap();
     let has_reached = async |state| backend.store().order(&order).await.unwrap().unwrap().standing.state == state;
     wait_until("the order", async || has_reached(OrderState::Ready).await).await;
     let collection = brigade_net::tls::Dialer::plain()
