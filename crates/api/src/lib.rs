@@ -1,21 +1,16 @@
 //! The request and response types of the HTTP APIs, with their OpenAPI schemas. The controller, the main backend and `brigade ctl` use
 //! them. This crate must not depend on a server, the state machine or a database.
 //!
-//! A client can read responses from any release with these types. Unknown fields are ignored, and enumerated values are plain strings.
-//! A field that is added to a response must therefore be an `Option`, a [`fields::MaybeAbsent`], or have `#[serde(default)]`.
-
-#[macro_use]
-mod declare;
+//! A client can read the responses of the previous release and of later ones. Unknown fields are ignored, and enumerated values are plain
+//! strings. A field that is added to a response must therefore be an `Option`, or have `#[serde(default)]`.
 
 pub mod allergy;
-#[macro_use]
 pub mod backend;
 mod field_error;
 pub mod fields;
 pub mod hours;
 mod items;
 pub mod json;
-#[macro_use]
 pub mod kitchen;
 pub mod languages;
 pub mod menu;

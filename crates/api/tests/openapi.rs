@@ -117,7 +117,6 @@ const KITCHEN_ONLY: &[Response] = &[
     ("LogPage", convert::<log::LogPage>),
     ("Production", convert::<production::Production>),
     ("ReadyView", convert::<cluster::ReadyView>),
-    ("RecipeView", convert::<recipe::RecipeView>),
     ("StatisticsView", convert::<status::StatisticsView>),
     ("TransferView", convert::<cluster::TransferView>),
     ("Checklist", convert::<checklist::Checklist>),
@@ -156,57 +155,10 @@ fn read_all_samples(content: Content) -> Vec<(Value, Value)> {
     [kitchen, read_samples(BACKEND, BACKEND_ONLY, content)].concat()
 }
 
-/// Removes the fields that the released types lack, because those types can't gain one. Clients use the types in `orders`, or read the JSON.
-fn remove_later_fields(value: Value) -> Value {
-    const LATER: [&str; 17] = [
-        "allergy",
-        "requested_allergens",
-        "allergen_details",
-        "allergens_unconfirmed",
-        "option_allergen_details",
-        "allergens_unknown",
-        "option_allergens_unknown",
-        "item_allergens",
-        "staff_notes",
-        "free_of",
-        "option_free_of",
-        "allergen_law",
-        "destination",
-        "table",
-        "phone",
-        "doubts",
-        "unread_notes",
-    ];
-    match value {
-        Value::Array(values) => values.into_iter().map(remove_later_fields).collect(),
-        Value::Object(mut fields) => {
-            let is_incident = fields.contains_key("decisions");
-            fields.retain(|name, _| {
-                !(LATER.contains(&name.as_str())
-                    || is_incident && ["recipes", "words", "station", "needs_claim"].contains(&name.as_str()))
-            });
-            fields.into_iter().map(|(name, value)| (name, remove_later_fields(value))).collect()
-        }
-        other => other,
-    }
-}
-
 #[test]
 fn complete_response_keeps_every_field() {
     for (sample, kept) in read_all_samples(Content::Complete) {
-        assert_eq!(remove_later_fields(kept), remove_later_fields(sample));
-    }
-}
-
-#[test]
-fn complete_order_types_keep_every_field_of_a_response() {
-    let kitchen: Response = ("OrderPage", convert::<orders::kitchen::OrderPage>);
-    let backend: Response = ("OrderPage", convert::<orders::backend::OrderPage>);
-    for (file, response) in [(KITCHEN, kitchen), (BACKEND, backend)] {
-        let (sample, kept) = read_samples(file, &[response], Content::Complete).remove(0);
-        assert_eq!(kept, sample, "add the field to crates/api/src/orders");
-        read_samples(file, &[response], Content::Required);
-        read_samples(file, &[response], Content::Extended);
+        assert_eq!(kept, sample);
     }
 }
 

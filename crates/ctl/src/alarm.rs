@@ -4,7 +4,6 @@ use std::io::{IsTerminal, stderr};
 use std::time::Duration;
 
 use brigade_api::Message;
-use brigade_api::fields::Extensible::Known;
 use brigade_api::kitchen::headline::{Headline, Level};
 
 use super::client::Client;
@@ -38,7 +37,7 @@ pub(crate) async fn read_headline(client: &Client, url: &str) -> Option<Headline
 /// Returns the text for a replica that is not ready or reports an alarm. Only the replica can tell an outage from an election.
 pub fn describe(headline: Option<&Headline>) -> String {
     match headline {
-        Some(headline) if headline.level == Known(Level::Alarm) => text(&headline.text),
+        Some(headline) if headline.level == Level::Alarm => text(&headline.text),
         Some(headline) if headline.messages.iter().any(|message| message.key.starts_with("headline.cut_off")) => {
             text(&headline.text)
         }

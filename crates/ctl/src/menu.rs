@@ -63,7 +63,7 @@ pub async fn run(session: &Session, menu: Menu, out: Out<'_>) -> Result<(), Fail
 }
 
 pub fn describe(menu: &MenuView, json: &serde_json::Value) -> String {
-    let row = |(n, OfferView { recipe, offer }): (usize, &OfferView)| {
+    let row = |(n, OfferView { recipe, offer, .. }): (usize, &OfferView)| {
         let [sizes, options] = [&offer.sizes, &offer.options].map(|choices| list_choices(offer, choices));
         let allergens = super::allergies::describe_allergens(&json["items"][n]);
         [text(recipe), describe_status(offer), text(offer.left), allergens, sizes, options]

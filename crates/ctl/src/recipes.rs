@@ -8,7 +8,6 @@ use reqwest::Method;
 use serde_json::Value;
 
 use brigade_api::Items;
-use brigade_api::kitchen::recipe::RecipeView;
 use brigade_kitchen::backend::configuration::read_recipe;
 
 use super::confirm::Confirm;
@@ -137,10 +136,23 @@ async fn warn_of_twin(session: &Session, id: &str) {
     }
 }
 
-fn list(recipes: &Items<RecipeView>) -> String {
-    let row = |RecipeView { id, body, .. }: &RecipeView| {
-        let [prep, bake, window, finish] = [body.prep_ms, body.bake_ms, body.window_ms, body.finish_ms].map(span);
-        [text(id), text(&body.title), prep, bake, window, finish, text(&body.oven_program)]
+/// The fields that the list shows. The kitchen's own type would refuse a recipe of a newer release.
+#[derive(serde::Deserialize)]
+struct ListedRecipe {
+    id: String,
+    title: String,
+    prep_ms: u64,
+    bake_ms: u64,
+    window_ms: u64,
+    finish_ms: u64,
+    oven_program: String,
+}
+
+fn list(recipes: &Items<ListedRecipe>) -> String {
+    let row = |recipe: &ListedRecipe| {
+        let [prep, bake, window, finish] =
+            [recipe.prep_ms, recipe.bake_ms, recipe.window_ms, recipe.finish_ms].map(span);
+        [text(&recipe.id), text(&recipe.title), prep, bake, window, finish, text(&recipe.oven_program)]
     };
     table(["RECIPE", "TITLE", "PREP", "BAKE", "WINDOW", "FINISH", "PROGRAM"], recipes.items.iter().map(row))
 }

@@ -92,6 +92,6 @@ fn show(k: &KitchenView) -> String {
 }
 
 fn count_orders(kitchen: &KitchenView) -> String {
-    let later = kitchen.scheduled_orders.filter(|count| *count > 0);
+    let later = Some(kitchen.scheduled_orders).filter(|count| *count > 0);
     format!("{} open{}", kitchen.open_orders, later.map_or(String::new(), |count| format!(", {count} for later")))
 }

@@ -5,7 +5,7 @@ use reqwest::Method;
 use serde_json::json;
 
 use brigade_api::Items;
-use brigade_api::kitchen::token::{AddedView, NewTokenBody, TokenView};
+use brigade_api::kitchen::token::{AddedView, TokenView};
 
 use super::confirm::Confirm;
 use super::orders::escape;
@@ -82,8 +82,7 @@ pub async fn run(session: &Session, tokens: Tokens, out: Out<'_>) -> Result<(), 
         }
         Tokens::Add(add) => {
             let id = add.id.unwrap_or_else(|| format!("ctl-{:016x}", rand::random::<u64>()));
-            let body =
-                json!(NewTokenBody { name: add.name, role: add.role.word().to_owned(), life_ms: add.expires_in });
+            let body = json!({ "name": add.name, "role": add.role.word(), "life_ms": add.expires_in });
             let answer = session.client.send_with_key(Method::POST, "/v1/tokens", body, &id).await?;
             session.print(out, &answer, added)
         }

@@ -87,6 +87,7 @@ fn describe_dish() -> Value {
 fn describe_recipe() -> Value {
     let mut recipe = expand_schema::<RecipeBody>();
     recipe["description"] = "A recipe, as in a kitchen's API. A pizza needs `oven_program` and all six times.".into();
+    recipe["properties"].as_object_mut().map(|fields| fields.remove("remove_precautions"));
     // A recipe can be sent as a kitchen has returned it.
     recipe["properties"]["id"] = json!({ "description": "Ignored." });
     recipe["properties"]["version"] = json!({ "description": "Ignored." });

@@ -1,52 +1,14 @@
 //! The dishes of an order as a ticket shows them, to staff and to the guest. Kitchens and the main backend use the same format.
 
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use utoipa::ToSchema;
 
 use brigade_types::Item;
-use brigade_types::allergens::{AllergenDetails, Allergy, Conflict, Statement};
-use brigade_types::dish::Allergens;
+use brigade_types::allergens::{Allergy, Conflict};
 
 use crate::guest::GuestView;
 
-brigade_api::define_line_view! {
-    /// The kinds of the allergens, and those that the item only may contain.
-    #[serde(default, skip_serializing_if = "AllergenDetails::is_empty")]
-    pub allergen_details: AllergenDetails,
-    /// True if `allergens` may be wrong. Show "ask staff" instead.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub allergens_unconfirmed: bool,
-}
-
-impl LineView {
-    pub fn with_allergens(self, statement: Statement) -> Self {
-        let allergens = statement.allergens.iter().map(ToString::to_string).collect();
-        Self { allergens, allergen_details: statement.details, allergens_unconfirmed: statement.is_unconfirmed, ..self }
-    }
-
-    pub fn state_allergens(&self) -> Statement {
-        let allergens = self.allergens.iter().filter_map(|tag| tag.parse().ok()).collect();
-        Statement::new(allergens, self.allergen_details.clone(), self.allergens_unconfirmed)
-    }
-}
-
-/// The allergens of an item that its line does not name.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-#[non_exhaustive]
-pub struct ItemAllergens {
-    /// Allergens that are not stated as present or absent. The item may contain them.
-    #[schema(value_type = Vec<String>)]
-    allergens_unknown: Allergens,
-    /// Allergens that the guest who gets this item avoids.
-    #[schema(value_type = Vec<String>)]
-    avoid_allergens: Allergens,
-}
-
-impl ItemAllergens {
-    pub fn new(allergens_unknown: Allergens, avoid_allergens: Allergens) -> Self {
-        Self { allergens_unknown, avoid_allergens }
-    }
-}
+pub use brigade_api::kitchen::order::{ItemAllergens, LineView};
 
 /// An order's progress and its ticket, so that the guest can notice a mistake.
 #[derive(Clone, Debug, Serialize, ToSchema)]

@@ -20,7 +20,8 @@ async fn request_link(kitchen: &Kitchen, token: &str, id: &str) -> Answer {
 
 async fn start_with_tokens() -> Kitchen {
     let kitchen = Kitchen::with_access(1, closed()).await;
-    let recipe = brigade_controller::http::views::recipe::RecipeBody::of(&brigade_kitchen::recipe::built_in_menu()[0]);
+    let recipe =
+        brigade_controller::http::views::recipe::build_recipe_body(&brigade_kitchen::recipe::built_in_menu()[0]);
     let put = client().put(kitchen.url(1, "/v1/recipes/margherita")).bearer_auth(ADMIN).json(&recipe);
     assert!(send(put).await.status.is_success());
     kitchen

@@ -10,54 +10,50 @@ use super::place::Place;
 use crate::fields::{Extensible, read_nullable};
 use crate::hours::HoursView;
 
-declare! {
-    define_backend_kitchen_view, derive(Deserialize);
-
-    /// A kitchen.
-    #[derive(Debug, Serialize, ToSchema)]
-    pub struct KitchenView {
-        /// ID of the kitchen.
-        pub id: String,
-        /// Display name.
-        pub name: String,
-        /// Location of the kitchen.
-        #[schema(value_type = Option<Place>)]
-        pub place: Option<Extensible<Place>>,
-        /// Delivery area. Present only in the response about a single kitchen, because polygons are large.
-        #[serde(skip_serializing_if = "Option::is_none")]
-        #[schema(value_type = Option<Object>)]
-        pub area: Option<Value>,
-        /// Groups that the kitchen belongs to.
-        #[serde(default)]
-        #[schema(required = true)]
-        pub groups: Vec<String>,
-        /// Opening hours, as last reported. Omitted if the kitchen is always open.
-        #[serde(skip_serializing_if = "Option::is_none")]
-        pub hours: Option<HoursView>,
-        /// Which side opens the connection.
-        #[schema(value_type = Mode)]
-        pub mode: Extensible<Mode>,
-        /// Addresses of the kitchen's replicas, for mode `poll`.
-        pub urls: Vec<String>,
-        /// Status of the kitchen, as seen by the backend.
-        #[schema(value_type = KitchenState)]
-        pub status: Extensible<KitchenState>,
-        /// Time of the last contact, according to the backend's wall clock; null before the first contact.
-        pub last_contact_at: Option<String>,
-        /// The kitchen's latest report: capacity, queue, throughput, quotes and statistics.
-        #[schema(value_type = Option<Object>)]
-        pub report: Option<Value>,
-        /// Current throughput, as a percentage of the kitchen's maximum.
-        pub efficiency_pct: Option<u64>,
-        /// Number of escalations that have not been acknowledged.
-        pub open_escalations: u64,
-        /// Configuration version that the kitchen is using.
-        pub configuration: u64,
-        /// Configuration version that the kitchen should use.
-        pub configuration_wanted: u64,
-        /// Why the kitchen rejected part of the configuration.
-        pub configuration_refused: Option<String>,
-    }
+/// A kitchen.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct KitchenView {
+    /// ID of the kitchen.
+    pub id: String,
+    /// Display name.
+    pub name: String,
+    /// Location of the kitchen.
+    #[schema(value_type = Option<Place>)]
+    pub place: Option<Extensible<Place>>,
+    /// Delivery area. Present only in the response about a single kitchen, because polygons are large.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    pub area: Option<Value>,
+    /// Groups that the kitchen belongs to.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub groups: Vec<String>,
+    /// Opening hours, as last reported. Omitted if the kitchen is always open.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hours: Option<HoursView>,
+    /// Which side opens the connection.
+    #[schema(value_type = Mode)]
+    pub mode: Extensible<Mode>,
+    /// Addresses of the kitchen's replicas, for mode `poll`.
+    pub urls: Vec<String>,
+    /// Status of the kitchen, as seen by the backend.
+    #[schema(value_type = KitchenState)]
+    pub status: Extensible<KitchenState>,
+    /// Time of the last contact, according to the backend's wall clock; null before the first contact.
+    pub last_contact_at: Option<String>,
+    /// The kitchen's latest report: capacity, queue, throughput, quotes and statistics.
+    #[schema(value_type = Option<Object>)]
+    pub report: Option<Value>,
+    /// Current throughput, as a percentage of the kitchen's maximum.
+    pub efficiency_pct: Option<u64>,
+    /// Number of escalations that have not been acknowledged.
+    pub open_escalations: u64,
+    /// Configuration version that the kitchen is using.
+    pub configuration: u64,
+    /// Configuration version that the kitchen should use.
+    pub configuration_wanted: u64,
+    /// Why the kitchen rejected part of the configuration.
+    pub configuration_refused: Option<String>,
 }
 
 /// Registration of a kitchen. For a known kitchen, an omitted `name`, `place`, `area` or `groups` is kept, and null removes it.

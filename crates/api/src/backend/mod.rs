@@ -9,7 +9,6 @@ pub mod import;
 pub mod kitchen;
 pub mod menu;
 pub mod operation;
-#[macro_use]
 pub mod order;
 pub mod overview;
 pub mod place;

@@ -5,51 +5,47 @@ use utoipa::ToSchema;
 
 use crate::fields::Extensible;
 
-declare! {
-    define_backend_token_views, derive(Deserialize);
+/// A token, without its secret.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct TokenView {
+    /// Token ID. It is not secret.
+    pub id: String,
+    /// Name of the token's owner.
+    pub name: String,
+    /// Role of the token.
+    #[schema(value_type = Role)]
+    pub role: Extensible<Role>,
+    /// Group of kitchens to which the token is limited.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group: Option<String>,
+    /// Time when the token was added.
+    pub added_at: String,
+    /// Name of the person or program that added the token; empty if unknown.
+    pub added_by: String,
+    /// Time when the token expires. Null if it never expires.
+    pub ends_at: Option<String>,
+    /// Whether the token has expired.
+    pub ended: bool,
+    /// Time of the last use, rounded down to the hour. Null if no use has been recorded.
+    pub last_used: Option<String>,
+}
 
-    /// A token, without its secret.
-    #[derive(Debug, Serialize, ToSchema)]
-    pub struct TokenView {
-        /// Token ID. It is not secret.
-        pub id: String,
-        /// Name of the token's owner.
-        pub name: String,
-        /// Role of the token.
-        #[schema(value_type = Role)]
-        pub role: Extensible<Role>,
-        /// Group of kitchens to which the token is limited.
-        #[serde(skip_serializing_if = "Option::is_none")]
-        pub group: Option<String>,
-        /// Time when the token was added.
-        pub added_at: String,
-        /// Name of the person or program that added the token; empty if unknown.
-        pub added_by: String,
-        /// Time when the token expires. Null if it never expires.
-        pub ends_at: Option<String>,
-        /// Whether the token has expired.
-        pub ended: bool,
-        /// Time of the last use, rounded down to the hour. Null if no use has been recorded.
-        pub last_used: Option<String>,
-    }
+/// All stored tokens. The token from the configuration is not listed.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Items_TokenView)]
+pub struct Tokens {
+    /// Tokens, oldest first.
+    pub items: Vec<TokenView>,
+}
 
-    /// All stored tokens. The token from the configuration is not listed.
-    #[derive(Debug, Serialize, ToSchema)]
-    #[schema(as = Items_TokenView)]
-    pub struct Tokens {
-        /// Tokens, oldest first.
-        pub items: Vec<TokenView>,
-    }
-
-    /// A new token. Its secret is shown only in this response.
-    #[derive(Serialize, ToSchema)]
-    pub struct AddedView {
-        /// The secret. Null if the token had already been added by an earlier request.
-        pub token: Option<String>,
-        /// Stored details of the token.
-        #[serde(flatten)]
-        pub stored: TokenView,
-    }
+/// A new token. Its secret is shown only in this response.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct AddedView {
+    /// The secret. Null if the token had already been added by an earlier request.
+    pub token: Option<String>,
+    /// Stored details of the token.
+    #[serde(flatten)]
+    pub stored: TokenView,
 }
 
 /// A request to add a token. The token's ID is taken from the `Idempotency-Key` header.

@@ -5,50 +5,46 @@ use utoipa::ToSchema;
 
 use super::words::{RoleWord, SidelineWord};
 
-declare! {
-    define_cluster_views, derive(Deserialize);
-
-    /// The controller cluster, as seen by the replica that served the request.
-    #[derive(Clone, Debug, Default, Serialize, ToSchema)]
-    pub struct ClusterView {
-        /// Name of the cluster.
-        pub cluster: String,
-        /// Name of the kitchen.
-        pub kitchen: String,
-        /// Software version of the replica that served the request.
-        pub version: String,
-        /// Rules version in use across the cluster. It is raised as soon as all members support a newer one.
-        pub rules: u32,
-        /// Node ID of the replica that served the request.
-        pub seen_by: u64,
-        /// Node ID of the leader. Null if unknown to this replica, or if this replica has no contact with a majority.
-        pub leader: Option<u64>,
-        /// Current Raft term.
-        pub term: u64,
-        /// Members of the cluster: voters and learners.
-        pub members: Vec<MemberView>,
-        /// Number of additional voters that can fail without stopping the kitchen. Only known to the leader.
-        pub tolerates: Option<u64>,
-        /// Raft log of the replica that served the request.
-        pub log: LogView,
-        /// Milliseconds since a majority of the voters last acknowledged the leader. Only known to the leader.
-        pub quorum_age_ms: Option<u64>,
-        /// Whether this replica is in charge of the devices. Also includes related counters.
-        pub tenure: TenureView,
-        /// Disk space of the replica that served the request.
-        pub storage: StorageView,
-    }
-
+/// The controller cluster, as seen by the replica that served the request.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+pub struct ClusterView {
+    /// Name of the cluster.
+    pub cluster: String,
+    /// Name of the kitchen.
+    pub kitchen: String,
+    /// Software version of the replica that served the request.
+    pub version: String,
+    /// Rules version in use across the cluster. It is raised as soon as all members support a newer one.
+    pub rules: u32,
+    /// Node ID of the replica that served the request.
+    pub seen_by: u64,
+    /// Node ID of the leader. Null if unknown to this replica, or if this replica has no contact with a majority.
+    pub leader: Option<u64>,
+    /// Current Raft term.
+    pub term: u64,
+    /// Members of the cluster: voters and learners.
+    pub members: Vec<MemberView>,
+    /// Number of additional voters that can fail without stopping the kitchen. Only known to the leader.
+    pub tolerates: Option<u64>,
+    /// Raft log of the replica that served the request.
+    pub log: LogView,
+    /// Milliseconds since a majority of the voters last acknowledged the leader. Only known to the leader.
+    pub quorum_age_ms: Option<u64>,
+    /// Whether this replica is in charge of the devices. Also includes related counters.
+    pub tenure: TenureView,
     /// Disk space of the replica that served the request.
-    #[derive(Clone, Copy, Debug, Default, Serialize, ToSchema)]
-    pub struct StorageView {
-        /// Whether the disk is nearly full. If so, new orders are refused.
-        pub low: bool,
-        /// Free space that the controller can use, in bytes. Null if the file system does not report it.
-        pub free_bytes: Option<u64>,
-        /// Minimum free space needed to accept new orders, in bytes.
-        pub free_min_bytes: u64,
-    }
+    pub storage: StorageView,
+}
+
+/// Disk space of the replica that served the request.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, ToSchema)]
+pub struct StorageView {
+    /// Whether the disk is nearly full. If so, new orders are refused.
+    pub low: bool,
+    /// Free space that the controller can use, in bytes. Null if the file system does not report it.
+    pub free_bytes: Option<u64>,
+    /// Minimum free space needed to accept new orders, in bytes.
+    pub free_min_bytes: u64,
 }
 
 /// A member of the cluster.

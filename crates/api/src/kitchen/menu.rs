@@ -7,59 +7,74 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Map, Value};
 use utoipa::ToSchema;
 
+use brigade_types::allergens::AllergenDetails;
+use brigade_types::ids::OptionId;
+
+use crate::fields::Extensible;
 use brigade_protocol::offer::{Offer, SoldOut};
-use brigade_types::dish::Price;
+use brigade_types::dish::{Allergens, Price};
 
-declare! {
-    define_menu_views, derive(Deserialize);
-
-    /// The menu as shops see it.
-    #[derive(Clone, Debug, Serialize, ToSchema)]
-    pub struct MenuView {
-        /// All recipes, including those that are sold out.
-        pub items: Vec<OfferView>,
-        /// Recipes, options and ingredients that have been manually marked as sold out.
-        #[serde(default)]
-        #[schema(required = true)]
-        pub marks: Vec<SoldOut>,
-    }
-
-    /// The stock of an ingredient. All amounts are in the unit that the recipes use for it.
-    #[derive(Clone, Debug, Serialize, ToSchema)]
-    pub struct IngredientView {
-        /// Ingredient ID.
-        pub id: String,
-        /// Amount in the kitchen: the counted stock or the total in the hoppers, whichever is higher. If neither is known, this field is null
-        /// and the stock is treated as unlimited.
-        pub level: Option<u64>,
-        /// Amount that each device reports in its hopper.
-        pub hoppers: BTreeMap<String, u64>,
-        /// Amount reserved for the pizzas of accepted orders. A pizza is counted only if it is due within a day and has not been prepared yet.
-        pub reserved: u64,
-        /// A `refill` incident is raised when the unreserved amount falls below this level.
-        pub low: u64,
-        /// Estimated time until less than one portion is left, in milliseconds. Null if the accepted orders will not use up the stock, or if
-        /// the line has stopped.
-        pub runs_out_in_ms: Option<u64>,
-        /// Like `runs_out_in_ms`, but for the total amount in the hoppers.
-        pub hoppers_empty_in_ms: Option<u64>,
-        /// Name of the unit, such as `g`, if staff have given one.
-        #[serde(default, skip_serializing_if = "String::is_empty")]
-        pub unit: String,
-    }
+/// The menu as shops see it.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct MenuView {
+    /// All recipes, including those that are sold out.
+    pub items: Vec<OfferView>,
+    /// Recipes, options and ingredients that have been manually marked as sold out.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub marks: Vec<SoldOut>,
 }
 
-declare! {
-    define_offer_view, derive();
+/// The stock of an ingredient. All amounts are in the unit that the recipes use for it.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct IngredientView {
+    /// Ingredient ID.
+    pub id: String,
+    /// Amount in the kitchen: the counted stock or the total in the hoppers, whichever is higher. If neither is known, this field is null
+    /// and the stock is treated as unlimited.
+    pub level: Option<u64>,
+    /// Amount that each device reports in its hopper.
+    pub hoppers: BTreeMap<String, u64>,
+    /// Amount reserved for the pizzas of accepted orders. A pizza is counted only if it is due within a day and has not been prepared yet.
+    pub reserved: u64,
+    /// A `refill` incident is raised when the unreserved amount falls below this level.
+    pub low: u64,
+    /// Estimated time until less than one portion is left, in milliseconds. Null if the accepted orders will not use up the stock, or if
+    /// the line has stopped.
+    pub runs_out_in_ms: Option<u64>,
+    /// Like `runs_out_in_ms`, but for the total amount in the hoppers.
+    pub hoppers_empty_in_ms: Option<u64>,
+    /// Name of the unit, such as `g`, if staff have given one.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub unit: String,
+}
 
-    /// A recipe with its sizes, options and availability.
-    #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-    pub struct OfferView {
-        /// Recipe ID.
-        pub recipe: String,
-        #[serde(flatten, serialize_with = "write_offer", deserialize_with = "read_offer")]
-        pub offer: Offer,
-    }
+/// A recipe with its sizes, options and availability.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct OfferView {
+    /// Recipe ID.
+    pub recipe: String,
+    #[serde(flatten, serialize_with = "write_offer", deserialize_with = "read_offer")]
+    pub offer: Offer,
+    /// The kinds of the allergens, and those that it only may contain.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = AllergenDetails, required = false)]
+    pub allergen_details: Option<Extensible<AllergenDetails>>,
+    /// True if `allergens` may be wrong. Show "ask staff" instead.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allergens_unconfirmed: bool,
+    /// The details of the options' allergens, keyed by ID.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schema(value_type = BTreeMap<OptionId, AllergenDetails>)]
+    pub option_allergen_details: BTreeMap<OptionId, Extensible<AllergenDetails>>,
+    /// Allergens that are not stated as present or absent. The dish may contain them.
+    #[serde(default, skip_serializing_if = "Allergens::is_empty")]
+    #[schema(value_type = Vec<String>)]
+    pub allergens_unknown: Allergens,
+    /// The same for each option that a guest can add.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schema(value_type = BTreeMap<OptionId, Vec<String>>)]
+    pub option_allergens_unknown: BTreeMap<OptionId, Allergens>,
 }
 
 /// Reads an offer. A price with unknown fields is dropped, because `Price` rejects them, and a newer release may add one. So is an unknown kind.

@@ -14,12 +14,9 @@ pub mod incident;
 pub mod log;
 pub mod membership;
 pub mod menu;
-#[macro_use]
 pub mod order;
 pub mod photo;
-#[macro_use]
 pub mod pizza;
-#[macro_use]
 pub mod placing;
 pub mod production;
 pub mod quote;

@@ -1,55 +1,82 @@
-//! Requests that place or change an order. [`crate::orders`] has the same requests with all fields, such as an allergy.
+//! Requests that place or change an order. [`crate::orders`] has the same requests for a client of either server.
+
+use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use brigade_types::allergens::Conflict;
+use brigade_types::handover::Destination;
 use brigade_types::item::{read_items, read_optional_items};
 use brigade_types::text::{read_line, read_optional_line};
 use brigade_types::{Item, Millis};
 
 use crate::Timestamp;
+use crate::allergy::{Avoided, AvoidedWord};
 use crate::fields::read_nullable;
 
-declare! {
-    define_new_order_body, derive(Serialize);
-
-    /// A new order. Its ID is in the path or in the `Idempotency-Key` header.
-    #[derive(Clone, Debug, Deserialize, ToSchema)]
-    #[serde(deny_unknown_fields)]
-    #[schema(examples(json!({ "items": ["margherita", "funghi"], "priority": 0, "promise_ms": 1_800_000 })))]
-    pub struct NewOrderBody {
-        /// Pizzas and sides. The setting `pizzas_per_order_max` limits the number of pizzas.
-        #[serde(deserialize_with = "read_items")]
-        #[schema(min_items = 1, max_items = 1_000)]
-        pub items: Vec<Item>,
-        /// The guest's note for the whole order. Line breaks become spaces.
-        #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
-        #[schema(max_length = 3_000)]
-        pub note: String,
-        /// Priority of the order. Orders with a higher number are made first.
-        #[serde(default)]
-        #[schema(minimum = -128, maximum = 127)]
-        pub priority: i8,
-        /// Promised lead time for the order, in milliseconds. Default: the setting `promise_ms`.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        #[schema(value_type = Option<u64>, maximum = 86_400_000)]
-        pub promise_ms: Option<Millis>,
-        /// Time at which a scheduled order should be ready, at most 30 days ahead. Can't be combined with `promise_ms`.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        pub ready_at: Option<Timestamp>,
-        /// The shop's own short number, such as `7`. Staff call it out instead of the kitchen's daily number. It need not be unique.
-        #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
-        #[schema(max_length = 16)]
-        pub display_number: String,
-        /// Name of the guest.
-        #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
-        #[schema(max_length = 100)]
-        pub guest_name: String,
-        /// The shop's own reference for the order, in any format, such as `Shop/0042`.
-        #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
-        #[schema(max_length = 255)]
-        pub reference: String,
-    }
+/// A new order. Its ID is in the path or in the `Idempotency-Key` header.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({ "items": ["margherita", "funghi"], "priority": 0, "promise_ms": 1_800_000 })))]
+pub struct NewOrderBody {
+    /// Pizzas and sides. The setting `pizzas_per_order_max` limits the number of pizzas.
+    #[serde(deserialize_with = "read_items")]
+    #[schema(min_items = 1, max_items = 1_000)]
+    pub items: Vec<Item>,
+    /// The guest's note for the whole order. Line breaks become spaces.
+    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 3_000)]
+    pub note: String,
+    /// Priority of the order. Orders with a higher number are made first.
+    #[serde(default)]
+    #[schema(minimum = -128, maximum = 127)]
+    pub priority: i8,
+    /// Promised lead time for the order, in milliseconds. Default: the setting `promise_ms`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<u64>, maximum = 86_400_000)]
+    pub promise_ms: Option<Millis>,
+    /// Time at which a scheduled order should be ready, at most 30 days ahead. Can't be combined with `promise_ms`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ready_at: Option<Timestamp>,
+    /// The shop's own short number, such as `7`. Staff call it out instead of the kitchen's daily number. It need not be unique.
+    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 16)]
+    pub display_number: String,
+    /// Name of the guest.
+    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 100)]
+    pub guest_name: String,
+    /// The shop's own reference for the order, in any format, such as `Shop/0042`.
+    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 255)]
+    pub reference: String,
+    /// Allergens that the guest avoids.
+    #[serde(default)]
+    #[schema(value_type = Vec<AvoidedWord>)]
+    pub avoid_allergens: Avoided,
+    /// Place the order even if its dishes conflict with `avoid_allergens`. The decision is recorded.
+    #[serde(default)]
+    pub accept_allergen_conflicts: bool,
+    /// For each dish in `items`, the allergens that only its guest avoids. Count a dish with a quantity that many times.
+    #[serde(default)]
+    #[schema(value_type = Vec<Vec<AvoidedWord>>)]
+    pub avoid_by_item: Vec<Avoided>,
+    /// Accept only these conflicts, as a refusal has listed them in `conflicts`. The decision is recorded.
+    #[serde(default)]
+    #[schema(value_type = Vec<Conflict>)]
+    pub accepted_conflicts: BTreeSet<Conflict>,
+    /// How the order reaches its guest.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub destination: Option<Destination>,
+    /// Name or number of the table. It implies the destination `table`.
+    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 16)]
+    pub table: String,
+    /// The guest's phone number. It is on no label, and not on the guest's page.
+    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 40)]
+    pub phone: String,
 }
 
 /// The new items of an order.
@@ -75,27 +102,45 @@ pub struct ItemsBody {
     pub reason: Option<String>,
 }
 
-declare! {
-    define_edit_body, derive();
-
-    /// The new values of an order. Omitted fields stay as they are.
-    #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
-    #[serde(deny_unknown_fields)]
-    #[schema(examples(json!({ "note": "With napkins" })))]
-    pub struct EditBody {
-        /// The complete list of items, including unchanged ones, in any order.
-        #[serde(default, deserialize_with = "read_optional_items", skip_serializing_if = "Option::is_none")]
-        #[schema(min_items = 1, max_items = 1_000)]
-        pub items: Option<Vec<Item>>,
-        /// The guest's note for the whole order. An empty text removes the note.
-        #[serde(default, deserialize_with = "read_optional_line", skip_serializing_if = "Option::is_none")]
-        #[schema(max_length = 3_000)]
-        pub note: Option<String>,
-        /// Time at which the order should be ready, at most 30 days ahead. Null means as soon as possible.
-        #[serde(default, deserialize_with = "read_nullable", skip_serializing_if = "Option::is_none")]
-        #[schema(value_type = Option<Timestamp>)]
-        pub ready_at: Option<Option<Timestamp>>,
-    }
+/// The new values of an order. Omitted fields stay as they are.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({ "note": "With napkins" })))]
+pub struct EditBody {
+    /// The complete list of items, including unchanged ones, in any order.
+    #[serde(default, deserialize_with = "read_optional_items", skip_serializing_if = "Option::is_none")]
+    #[schema(min_items = 1, max_items = 1_000)]
+    pub items: Option<Vec<Item>>,
+    /// The guest's note for the whole order. An empty text removes the note.
+    #[serde(default, deserialize_with = "read_optional_line", skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 3_000)]
+    pub note: Option<String>,
+    /// Time at which the order should be ready, at most 30 days ahead. Null means as soon as possible.
+    #[serde(default, deserialize_with = "read_nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Timestamp>)]
+    pub ready_at: Option<Option<Timestamp>>,
+    /// Allergens to add to those that the guest avoids. None is ever removed.
+    #[serde(default)]
+    #[schema(value_type = Vec<AvoidedWord>)]
+    pub avoid_allergens: Avoided,
+    /// Accept all conflicts that the edited order has with its allergy. The decision is recorded.
+    #[serde(default)]
+    pub accept_allergen_conflicts: bool,
+    /// For each dish in `items`, the allergens that only its guest avoids. Count a dish with a quantity that many times.
+    #[serde(default)]
+    #[schema(value_type = Vec<Vec<AvoidedWord>>)]
+    pub avoid_by_item: Vec<Avoided>,
+    /// Accept only these conflicts, as a refusal has listed them in `conflicts`. The decision is recorded.
+    #[serde(default)]
+    #[schema(value_type = Vec<Conflict>)]
+    pub accepted_conflicts: BTreeSet<Conflict>,
+    /// Adds a note by staff. It is kept apart from the guest's note, and no guest sees it.
+    #[serde(default)]
+    #[schema(min_length = 1, max_length = 300)]
+    pub staff_note: Option<String>,
+    /// Make a scheduled order as soon as possible. This has the same effect as null for `ready_at`.
+    #[serde(default)]
+    pub asap: bool,
 }
 
 /// Returns the new time of an edit: None to keep it, and `Some(None)` for as soon as possible.

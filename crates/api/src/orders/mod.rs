@@ -1,10 +1,18 @@
 //! Orders with all their fields, for Rust clients of a kitchen or of the main backend. Later releases may add fields to these types.
 //!
-//! Start a request with `NewOrderBody::default()`, and set its fields. An empty field is not sent, so an older server refuses only a
-//! request that uses a field which it does not know.
+//! Start a request with `NewOrderBody::default()`, and set its fields. An empty field is not sent, so each server refuses only a request
+//! that uses a field of the other.
 
-pub mod backend;
-pub mod kitchen;
+/// An order as the main backend shows it.
+pub mod backend {
+    pub use crate::backend::order::{OrderPage, OrderView, RevisionView};
+}
+
+/// An order as a kitchen shows it.
+pub mod kitchen {
+    pub use crate::kitchen::order::{DiscardedView, ItemAllergens, LineView, OrderPage, OrderView};
+    pub use crate::kitchen::pizza::{JudgementView, PizzaView};
+}
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -19,8 +27,43 @@ use crate::Timestamp;
 use crate::backend::place::Place;
 use crate::fields::read_nullable;
 
-define_new_order_body! {
-    @complete [#[derive(Default)]]
+/// A new order. Its ID is in the path or in the `Idempotency-Key` header.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({ "items": ["margherita", "funghi"], "priority": 0, "promise_ms": 1_800_000 })))]
+#[non_exhaustive]
+pub struct NewOrderBody {
+    /// Pizzas and sides. The setting `pizzas_per_order_max` limits the number of pizzas.
+    #[serde(deserialize_with = "read_items")]
+    #[schema(min_items = 1, max_items = 1_000)]
+    pub items: Vec<Item>,
+    /// The guest's note for the whole order. Line breaks become spaces.
+    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 3_000)]
+    pub note: String,
+    /// Priority of the order. Orders with a higher number are made first.
+    #[serde(default)]
+    #[schema(minimum = -128, maximum = 127)]
+    pub priority: i8,
+    /// Promised lead time for the order, in milliseconds. Default: the setting `promise_ms`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<u64>, maximum = 86_400_000)]
+    pub promise_ms: Option<Millis>,
+    /// Time at which a scheduled order should be ready, at most 30 days ahead. Can't be combined with `promise_ms`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ready_at: Option<Timestamp>,
+    /// The shop's own short number, such as `7`. Staff call it out instead of the kitchen's daily number. It need not be unique.
+    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 16)]
+    pub display_number: String,
+    /// Name of the guest.
+    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 100)]
+    pub guest_name: String,
+    /// The shop's own reference for the order, in any format, such as `Shop/0042`.
+    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 255)]
+    pub reference: String,
     /// Allergens that the guest avoids, such as `nuts`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub avoid_allergens: Vec<String>,
@@ -50,8 +93,24 @@ define_new_order_body! {
     pub place: Option<Place>,
 }
 
-define_edit_body! {
-    @complete []
+/// The new values of an order. Omitted fields stay as they are.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({ "note": "With napkins" })))]
+#[non_exhaustive]
+pub struct EditBody {
+    /// The complete list of items, including unchanged ones, in any order.
+    #[serde(default, deserialize_with = "read_optional_items", skip_serializing_if = "Option::is_none")]
+    #[schema(min_items = 1, max_items = 1_000)]
+    pub items: Option<Vec<Item>>,
+    /// The guest's note for the whole order. An empty text removes the note.
+    #[serde(default, deserialize_with = "read_optional_line", skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 3_000)]
+    pub note: Option<String>,
+    /// Time at which the order should be ready, at most 30 days ahead. Null means as soon as possible.
+    #[serde(default, deserialize_with = "read_nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Timestamp>)]
+    pub ready_at: Option<Option<Timestamp>>,
     /// Further allergens that the guest avoids. None is ever removed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub avoid_allergens: Vec<String>,

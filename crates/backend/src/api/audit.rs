@@ -2,15 +2,16 @@
 
 use axum::Json as JsonBody;
 use axum::extract::State;
-use serde::{Deserialize, Serialize};
-use utoipa::{IntoParams, ToSchema};
+use serde::Deserialize;
+use utoipa::IntoParams;
 
-use brigade_api::backend::audit::AuditOutcomeWord;
+pub use brigade_api::backend::audit::{AuditOutcomeWord, AuditPage, AuditView};
+use brigade_api::fields::Extensible::Known;
 use brigade_web::timestamp::Moment;
 use brigade_web::{page_limit, rfc3339};
 
 use crate::Backend;
-use crate::store::{AuditEntry, AuditFilter, AuditRow, Role};
+use crate::store::{AuditEntry, AuditFilter, AuditRow};
 
 use super::extract::{Operator, Query};
 use super::problems::Problem;
@@ -45,14 +46,21 @@ pub struct AuditQuery {
     cursor: Option<u64>,
 }
 
-brigade_api::define_backend_audit_views!();
-
-impl AuditView {
-    fn of(row: AuditRow) -> Self {
-        let AuditEntry { name: _, actor, role, action, object, detail, reason, refusal } = row.entry;
-        let refusal = Some(refusal).filter(|refusal| !refusal.is_empty());
-        let outcome = if refusal.is_some() { AuditOutcomeWord::Refused } else { AuditOutcomeWord::Done };
-        Self { number: row.seq, at: rfc3339(row.wall), actor, role, action, object, detail, reason, outcome, refusal }
+fn describe_record(row: AuditRow) -> AuditView {
+    let AuditEntry { name: _, actor, role, action, object, detail, reason, refusal } = row.entry;
+    let refusal = Some(refusal).filter(|refusal| !refusal.is_empty());
+    let outcome = if refusal.is_some() { AuditOutcomeWord::Refused } else { AuditOutcomeWord::Done };
+    AuditView {
+        number: row.seq,
+        at: rfc3339(row.wall),
+        actor,
+        role: role.map(Known),
+        action,
+        object,
+        detail,
+        reason,
+        outcome: Known(outcome),
+        refusal,
     }
 }
 
@@ -87,5 +95,5 @@ pub async fn list(
     };
     let rows = backend.store().audit(&filter).await?;
     let next = rows.last().filter(|_| rows.len() == limit).map(|row| row.seq);
-    Ok(JsonBody(AuditPage { items: rows.into_iter().map(AuditView::of).collect(), next }))
+    Ok(JsonBody(AuditPage { items: rows.into_iter().map(describe_record).collect(), next }))
 }

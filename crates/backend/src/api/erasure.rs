@@ -10,8 +10,8 @@ use brigade_types::hours::DAY_MS;
 use super::extract::{Id, MaybeJson, Operator};
 use super::orders::find;
 use super::problems::{Kind, Problem};
-use super::requester::Word;
-use super::views::OrderView;
+use super::requester::{Word, add_word};
+use super::views::{OrderView, describe_order};
 use crate::Backend;
 use crate::kitchens::directory::Listing;
 use crate::orders::order::State as OrderState;
@@ -40,7 +40,7 @@ pub async fn erase(
     Id(id): Id<protocol::Id>,
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<(StatusCode, JsonBody<OrderView>), Problem> {
-    said.add_to(&mut entry)?;
+    add_word(said, &mut entry)?;
     find(&backend, &operator, &id).await?;
     let now = backend.core.now();
     let row = backend.store().write(move |c| Box::pin(erase_in(c, id, entry, now.wall))).await?;
@@ -55,7 +55,7 @@ pub async fn erase(
     backend.kitchens.refresh().await?;
     let owes = |kitchen: Listing<'_>| kitchen.row.erasures.pending.contains(&row.id);
     let is_pending = backend.kitchens.directory().list(backend.options(), now).any(owes);
-    Ok((if is_pending { StatusCode::ACCEPTED } else { StatusCode::OK }, JsonBody(OrderView::of(&row, &backend))))
+    Ok((if is_pending { StatusCode::ACCEPTED } else { StatusCode::OK }, JsonBody(describe_order(&row, &backend))))
 }
 
 async fn erase_in(

@@ -16,8 +16,8 @@ use brigade_web::{Items, page_limit};
 
 use super::extract::{Id, MaybeJson, Operator, Query};
 use super::problems::{Kind, Problem};
-use super::requester::Word;
-use super::views::EscalationView;
+use super::requester::{Word, add_word};
+use super::views::{EscalationView, describe_escalation};
 
 /// Maximum number of escalations returned.
 const LIMIT: usize = 200;
@@ -54,7 +54,7 @@ pub async fn list(
     let filter =
         EscalationFilter { kitchen: query.kitchen, group: operator.group().cloned(), is_open_only: query.open };
     let items = backend.store().select_escalations(&filter, limit).await?;
-    Ok(JsonBody(Items { items: items.into_iter().map(|item| EscalationView::of(item, &backend)).collect() }))
+    Ok(JsonBody(Items { items: items.into_iter().map(|item| describe_escalation(item, &backend)).collect() }))
 }
 
 /// `POST /v1/escalations/{id}/acknowledgement`: records that an operator is handling an escalation.
@@ -78,7 +78,7 @@ pub async fn acknowledge(
     let unknown = || Problem::new(Kind::UnknownEscalation, format!("there is no escalation {id}: see /v1/escalations"));
     let seq: u64 = id.as_str().parse().map_err(|_| unknown())?;
     backend.store().escalation(seq).await?.filter(|found| operator.covers(&found.kitchen)).ok_or_else(unknown)?;
-    said.add_to(&mut entry)?;
+    add_word(said, &mut entry)?;
     entry.object = format!("escalations/{seq}");
     let wall = wall_ms();
     let escalation = backend
@@ -86,5 +86,5 @@ pub async fn acknowledge(
         .write(move |c| Box::pin(async move { store::acknowledge(c, seq, &entry, wall).await }))
         .await?
         .ok_or_else(unknown)?;
-    Ok(JsonBody(EscalationView::of(escalation, &backend)))
+    Ok(JsonBody(describe_escalation(escalation, &backend)))
 }

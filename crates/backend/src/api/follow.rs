@@ -23,7 +23,7 @@ use super::extract::{Client, Id};
 use super::guard::check_again;
 use super::orders::find;
 use super::problems::{Kind, Problem};
-use super::views::{HistoryMessage, RevisionView};
+use super::views::{HistoryMessage, describe_revision};
 
 /// The longest time for which a serverless instance holds a request. Without any wait, callers would repeat it without a pause.
 const SERVERLESS_WAIT_MS_MAX: u64 = 1_000;
@@ -115,7 +115,7 @@ fn messages(
             let Ok(lines) = lines_after(&backend, &caller, &row, after).await else { return };
             for line in &lines {
                 after = line.revision;
-                let view = RevisionView::of(line, row.placed_wall);
+                let view = describe_revision(line, row.placed_wall);
                 yield Ok(Message::default().id(after.to_string()).data(serde_json::to_string(&view).unwrap_or_default()));
             }
             // End the stream once the order is closed, even though a READY order may still become COLLECTED.

@@ -18,7 +18,7 @@ use crate::health::Priority;
 use crate::store::AuditEntry;
 
 use super::problems::{Kind, Problem};
-use super::requester::{Actions, Word, describe_request};
+use super::requester::{Actions, add_word, describe_request, read_word};
 
 /// Authenticates the request, and passes the `Caller` to the handler. For a write request, also passes the request's `AuditEntry`.
 pub async fn guard(
@@ -53,7 +53,7 @@ pub async fn guard(
         return Ok(next.run(Request::from_parts(parts, body)).await);
     }
     let mut entry = describe_request(&caller, action, &mut parts).await;
-    let response = match is_allowed.and_then(|()| Word::of_headers(&parts.headers).add_to(&mut entry)) {
+    let response = match is_allowed.and_then(|()| add_word(read_word(&parts.headers), &mut entry)) {
         Ok(()) => {
             parts.extensions.insert(entry.clone());
             next.run(Request::from_parts(parts, body)).await

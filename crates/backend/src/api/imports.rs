@@ -16,7 +16,7 @@ use super::items::show_edited;
 use super::orders::find;
 use super::problems::{Kind, Problem};
 use super::refused_imports;
-use super::views::OrderView;
+use super::views::{OrderView, describe_order};
 use crate::import::{
     Import, ImportError, Intent, Mapping, Platform, StatusUpdate, export_status, import_order, read_due_time, read_key,
     read_origin,
@@ -197,7 +197,7 @@ impl Arrival {
 }
 
 fn show_order(backend: &Backend, status: StatusCode, row: &OrderRow) -> Response {
-    (status, JsonBody(OrderView::of(row, backend))).into_response()
+    (status, JsonBody(describe_order(row, backend))).into_response()
 }
 
 #[derive(Debug, Deserialize, IntoParams)]

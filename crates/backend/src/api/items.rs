@@ -1,30 +1,22 @@
 //! Endpoints to edit an order, and to change its items.
 
-use std::collections::BTreeSet;
-
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::{Extension, Json as JsonBody};
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 use crate::orders::new_order::NewOrder;
 use crate::store::{AuditEntry, OrderRow};
 use crate::{Backend, OrderEdit};
 use brigade_api::allergy::{Avoided, check_fields};
 use brigade_api::backend::order::ItemsBody;
-use brigade_api::fields::read_nullable;
-use brigade_api::kitchen::placing::choose_time;
+use brigade_api::kitchen::placing::{EditBody, choose_time};
 use brigade_protocol as protocol;
-use brigade_protocol::allergens::{Allergy, Conflict};
-use brigade_protocol::item::{Item, read_optional_items};
-use brigade_types::text::read_optional_line;
-use brigade_web::Timestamp;
+use brigade_protocol::allergens::Allergy;
 
 use super::extract::{Client, Id, Json};
 use super::orders::find;
 use super::problems::{Kind, Problem};
-use super::views::OrderView;
+use super::views::{OrderView, describe_order};
 
 /// `PUT /v1/orders/{id}/items`: asks the kitchen to add items, or to change or remove items that have not been started.
 #[utoipa::path(
@@ -59,31 +51,6 @@ pub async fn replace_items(
     let edit = OrderEdit { items: Some(body.items), previous_items: body.previous_items, ..OrderEdit::default() };
     let row = backend.orders.edit_order(&find(&backend, &client, &id).await?, edit, entry).await?;
     Ok(show_edited(&backend, &row))
-}
-
-brigade_api::define_edit_body! {
-    /// Further allergens that the guest avoids. None is ever removed.
-    #[serde(default)]
-    #[schema(value_type = Vec<String>)]
-    avoid_allergens: Avoided,
-    /// Accept all conflicts that the order has after this edit. The decision is recorded.
-    #[serde(default)]
-    accept_allergen_conflicts: bool,
-    /// For each dish in `items`, the allergens that only its guest avoids. Count a dish with a quantity that many times.
-    #[serde(default)]
-    #[schema(value_type = Vec<Vec<String>>)]
-    avoid_by_item: Vec<Avoided>,
-    /// Accept only these conflicts, as a refusal has listed them in `conflicts`. The decision is recorded.
-    #[serde(default)]
-    #[schema(value_type = Vec<Conflict>)]
-    accepted_conflicts: BTreeSet<Conflict>,
-    /// Adds a note by staff. It is kept apart from the guest's note, and no guest sees it.
-    #[serde(default)]
-    #[schema(min_length = 1, max_length = 300)]
-    staff_note: Option<String>,
-    /// Make a scheduled order as soon as possible. This has the same effect as null for `ready_at`.
-    #[serde(default)]
-    asap: bool,
 }
 
 /// `PATCH /v1/orders/{id}`: asks the kitchen to edit the time, the note, the allergy or the items of an order.
@@ -144,6 +111,6 @@ pub async fn edit(
 }
 
 pub(super) fn show_edited(backend: &Backend, row: &OrderRow) -> (StatusCode, JsonBody<OrderView>) {
-    let view = OrderView::of(row, backend);
+    let view = describe_order(row, backend);
     (if view.requested_items.is_some() { StatusCode::ACCEPTED } else { StatusCode::OK }, JsonBody(view))
 }

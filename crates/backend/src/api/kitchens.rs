@@ -19,7 +19,7 @@ use brigade_web::{FieldError, Items};
 use super::extract::{Id, Json, Operator, require_root};
 use super::problems::{Kind, Problem};
 use super::tokens::NO_STORE;
-use super::views::KitchenView;
+use super::views::{KitchenView, describe_kitchen};
 
 /// A registration, together with the fields that it sets or removes. `NewKitchen` alone can't tell null from an omitted field.
 pub struct Registering(NewKitchen, KitchenChanges);
@@ -257,7 +257,7 @@ async fn view_kitchens(backend: &Backend, rows: Vec<KitchenRow>) -> Result<Vec<K
     let (directory, now) = (backend.kitchens.directory(), backend.core.now());
     let view = |id| {
         let kitchen = directory.find(id, backend.options(), now)?;
-        Some(KitchenView::of(&kitchen, now.wall, directory.version_for(id), open.get(id).copied().unwrap_or(0)))
+        Some(describe_kitchen(&kitchen, now.wall, directory.version_for(id), open.get(id).copied().unwrap_or(0)))
     };
     Ok(ids.iter().filter_map(view).collect())
 }

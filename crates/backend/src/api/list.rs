@@ -19,7 +19,7 @@ use brigade_web::timestamp::Moment;
 
 use super::extract::{Client, Query};
 use super::problems::{Kind, Problem};
-use super::views::{OrderPage, OrderView};
+use super::views::{OrderPage, describe_order};
 
 /// Maximum number of orders in one page.
 const LIMIT_MAX: usize = 500;
@@ -84,7 +84,7 @@ pub async fn list(
     if rows.iter().any(OrderRow::has_allergy) {
         backend.routing.load_details().await;
     }
-    Ok(JsonBody(OrderPage { items: rows.iter().map(|row| OrderView::of(row, &backend)).collect(), next }))
+    Ok(JsonBody(OrderPage { items: rows.iter().map(|row| describe_order(row, &backend)).collect(), next }))
 }
 
 /// Returns a page, and the cursor of the next one.
@@ -147,7 +147,7 @@ pub async fn export(
         let _place = place;
         while let Some(last) = rows.last() {
             filter.before = Some((last.placed_wall, last.id.clone()));
-            let write_line = |row| serde_json::to_string(&OrderView::of(row, &backend)).unwrap_or_default() + "\n";
+            let write_line = |row| serde_json::to_string(&describe_order(row, &backend)).unwrap_or_default() + "\n";
             yield Ok(rows.iter().filter(|row| is_match(&search, row)).map(write_line).collect::<String>());
             match (backend.store().orders(&filter).await, backend.tokens.is_still_valid(&client).await) {
                 (Ok(next), Ok(true)) => rows = next,

@@ -2,17 +2,15 @@
 
 use axum::Json as JsonBody;
 use axum::extract::State;
-use serde::Serialize;
-use utoipa::ToSchema;
 
 use crate::Backend;
 use crate::store::LogFilter;
 
 use super::extract::{Operator, Query};
 use super::problems::{Kind, Problem};
-use super::views::LogLineView;
+use super::views::{LogLineView, describe_log_line};
 
-brigade_api::define_backend_log_page!();
+use brigade_api::backend::operation::LogPage;
 
 /// `GET /v1/logs`: lists log lines from kitchens, oldest first.
 #[utoipa::path(
@@ -32,7 +30,7 @@ pub async fn list(
     if filter.limit.is_some_and(|limit| !(1..=1_000).contains(&limit)) {
         return Err(Problem::new(Kind::BadQuery, "limit must be between 1 and 1000"));
     }
-    let items: Vec<LogLineView> = backend.store().logs(&filter).await?.into_iter().map(LogLineView::of).collect();
+    let items: Vec<LogLineView> = backend.store().logs(&filter).await?.into_iter().map(describe_log_line).collect();
     let next = items.last().map_or(filter.after, |line| line.seq);
     Ok(JsonBody(LogPage { items, next }))
 }

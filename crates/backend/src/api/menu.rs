@@ -10,8 +10,8 @@ use brigade_protocol as protocol;
 use super::extract::{Client, Query};
 use super::problems::{Kind, Problem};
 use crate::Backend;
-use crate::orders::menu::MenuView;
 use crate::orders::new_order::Place;
+use brigade_api::backend::menu::MenuView;
 
 /// Query parameters `?kitchen=ID` or `?lat=52.52&lon=13.4`. Others are ignored, as they were by earlier releases.
 #[derive(Clone, Debug, Deserialize, IntoParams)]

@@ -56,7 +56,7 @@ use brigade_web::select_description;
 use super::Backend;
 use problems::{Kind, Problem};
 
-pub use tokens::Tokens;
+pub use tokens::describe_tokens;
 
 /// Maximum size of a request body, in bytes. This is enough for a kitchen's `exchange` request with the maximum number of outcomes and log
 /// lines, unless those entries are unusually long.

@@ -5,15 +5,15 @@ use axum::extract::State;
 use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json as JsonBody};
-use serde::{Deserialize, Serialize};
-use utoipa::{IntoParams, ToSchema};
+use serde::Deserialize;
+use utoipa::IntoParams;
 
 use crate::Backend;
 use crate::access::Caller;
 use crate::orders::new_order::NewOrder;
 use crate::orders::order::{Verdict, Why};
 use crate::store::{AuditEntry, OrderRow};
-use brigade_api::backend::order::{DecisionBody, DecisionWord, QuoteView};
+use brigade_api::backend::order::{DecisionBody, DecisionWord, HistoryView, QuoteView};
 use brigade_protocol as protocol;
 
 use super::extract::{Client, Id, Json, MaybeJson, Operator, Query, key_of};
@@ -21,8 +21,8 @@ use super::follow;
 use super::groups::check_kitchen;
 use super::priced::{PricedOrder, PricedQuote};
 use super::problems::{Kind, Problem};
-use super::requester::Word;
-use super::views::{OrderView, RevisionView};
+use super::requester::{Word, add_word};
+use super::views::{OrderView, describe_order, describe_revision};
 
 /// `PUT /v1/orders/{id}`: places an order. Returns 201 for a new order, and 200 if the same request is repeated.
 #[utoipa::path(
@@ -152,13 +152,13 @@ pub async fn cancel(
     Id(id): Id<protocol::Id>,
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<JsonBody<OrderView>, Problem> {
-    said.add_to(&mut entry)?;
+    add_word(said, &mut entry)?;
     // An operator's early cancellation applies to every client's order, so a token for one group can't leave one.
     if client.group().is_some() {
         find(&backend, &client, &id).await?;
     }
     let row = backend.orders.cancel_for(&client.holder, &id, entry).await?;
-    Ok(JsonBody(OrderView::of(&row, &backend)))
+    Ok(JsonBody(describe_order(&row, &backend)))
 }
 
 /// `DELETE /v1/orders/{id}`: cancels an order. Same as `POST /v1/orders/{id}/cancellation`.
@@ -180,8 +180,6 @@ pub async fn withdraw(
     cancel(state, client, entry, id, MaybeJson(Word::default())).await
 }
 
-brigade_api::define_backend_history_view!();
-
 /// `GET /v1/orders/{id}/history`: shows the history of an order, including why each kitchen was chosen.
 #[utoipa::path(
     get,
@@ -199,7 +197,7 @@ pub async fn history(
 ) -> Result<JsonBody<HistoryView>, Problem> {
     let row = find(&backend, &client, &id).await?;
     let lines = backend.store().history(&id).await?;
-    Ok(JsonBody(HistoryView { items: lines.iter().map(|line| RevisionView::of(line, row.placed_wall)).collect() }))
+    Ok(JsonBody(HistoryView { items: lines.iter().map(|line| describe_revision(line, row.placed_wall)).collect() }))
 }
 
 /// `POST /v1/orders/{id}/decision`: records a decision about an order whose kitchen became unreachable after starting it.
@@ -220,7 +218,7 @@ pub async fn decide(
     Id(id): Id<protocol::Id>,
     Json(said): Json<DecisionBody>,
 ) -> Result<JsonBody<OrderView>, Problem> {
-    Word { actor: said.actor, reason: said.reason }.add_to(&mut entry)?;
+    add_word(Word { actor: said.actor, reason: said.reason }, &mut entry)?;
     let row = find(&backend, &operator, &id).await?;
     let row = match said.decision {
         DecisionWord::Wait => {
@@ -236,7 +234,7 @@ pub async fn decide(
             row
         }
     };
-    Ok(JsonBody(OrderView::of(&row, &backend)))
+    Ok(JsonBody(describe_order(&row, &backend)))
 }
 
 fn refuse(row: &OrderRow, verdict: &Verdict) -> Result<(), Problem> {

@@ -1,4 +1,4 @@
-//! An order or a quote with its total price. The released types can't gain a field.
+//! An order or a quote with its total price.
 
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 use brigade_api::backend::order::QuoteView;
 use brigade_types::dish::Price;
 
-use super::views::OrderView;
+use super::views::{OrderView, describe_order};
 use crate::Backend;
 use crate::store::OrderRow;
 
@@ -32,6 +32,6 @@ pub(super) struct PricedQuote {
 
 impl PricedOrder {
     pub fn of(row: &OrderRow, backend: &Backend) -> Self {
-        Self { order: OrderView::of(row, backend), total: backend.routing.price_order(row) }
+        Self { order: describe_order(row, backend), total: backend.routing.price_order(row) }
     }
 }

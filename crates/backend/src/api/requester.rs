@@ -5,8 +5,6 @@ use std::collections::HashMap;
 
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method};
-use serde::Deserialize;
-use utoipa::ToSchema;
 use utoipa::openapi::{OpenApi, PathItem};
 
 use brigade_web::access::token::format_actor;
@@ -18,23 +16,21 @@ use brigade_types::text::{clean_line, is_control};
 use super::extract::key_of;
 use super::problems::{Kind, Problem};
 
-brigade_api::define_backend_word!();
+pub use brigade_api::backend::audit::Word;
 
-impl Word {
-    pub fn of_headers(headers: &HeaderMap) -> Self {
-        let read = |name| headers.get(name).map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned());
-        Self { actor: read("brigade-actor"), reason: read("brigade-reason") }
-    }
+pub fn read_word(headers: &HeaderMap) -> Word {
+    let read = |name| headers.get(name).map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned());
+    Word { actor: read("brigade-actor"), reason: read("brigade-reason") }
+}
 
-    pub fn add_to(self, entry: &mut AuditEntry) -> Result<(), Problem> {
-        if let Some(actor) = check_text("actor", self.actor.as_deref().map(clean_line), 100)? {
-            entry.actor = format_actor(&entry.name, Some(&actor));
-        }
-        if let Some(reason) = check_text("reason", self.reason.as_deref().map(clean_line), 200)? {
-            entry.reason = reason;
-        }
-        Ok(())
+pub fn add_word(word: Word, entry: &mut AuditEntry) -> Result<(), Problem> {
+    if let Some(actor) = check_text("actor", word.actor.as_deref().map(clean_line), 100)? {
+        entry.actor = format_actor(&entry.name, Some(&actor));
     }
+    if let Some(reason) = check_text("reason", word.reason.as_deref().map(clean_line), 200)? {
+        entry.reason = reason;
+    }
+    Ok(())
 }
 
 /// Rejects control characters, and truncates the text. Returns None if the text is blank.

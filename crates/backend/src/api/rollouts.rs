@@ -13,7 +13,7 @@ use brigade_web::Items;
 
 use super::extract::{Id, Json, MaybeJson, Operator};
 use super::problems::{Kind, Problem};
-use super::requester::Word;
+use super::requester::{Word, add_word};
 use crate::Backend;
 use crate::configuration::impact::{Change, list_losses};
 use crate::store::AuditEntry;
@@ -182,7 +182,7 @@ pub async fn roll_back(
     Id(id): Id<protocol::Id>,
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<JsonBody<StepView>, Problem> {
-    said.add_to(&mut entry)?;
+    add_word(said, &mut entry)?;
     let warnings =
         list_losses(&backend.configurations, Change::Rollback(&backend.configurations.find_rollout(&id).await?))
             .await?;

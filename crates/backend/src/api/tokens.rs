@@ -4,10 +4,9 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json as JsonBody};
-use serde::Serialize;
-use utoipa::ToSchema;
 
-use brigade_api::backend::token::{NewTokenBody, TokenRoleWord};
+pub use brigade_api::backend::token::{AddedView, NewTokenBody, TokenRoleWord, TokenView, Tokens};
+use brigade_api::fields::Extensible::Known;
 use brigade_net::clock::wall_ms;
 use brigade_protocol as protocol;
 use brigade_web::rfc3339;
@@ -22,28 +21,22 @@ use super::problems::{Kind, Problem};
 /// Proxies and browsers must not store a response that contains a secret.
 pub const NO_STORE: [(&str, &str); 1] = [("cache-control", "no-store")];
 
-brigade_api::define_backend_token_views!();
-
-impl TokenView {
-    fn of(row: TokenRow) -> Self {
-        Self {
-            ends_at: row.ends_wall().map(rfc3339),
-            ended: row.ends_wall().is_some_and(|ends| ends <= wall_ms()),
-            id: row.id,
-            group: row.group.map(String::from),
-            name: row.holder.name,
-            role: row.holder.role,
-            added_at: rfc3339(row.added_wall),
-            added_by: row.added_by,
-            last_used: row.used_hour.map(|hour| rfc3339(hour.saturating_mul(HOUR_MS))),
-        }
+fn describe_token(row: TokenRow) -> TokenView {
+    TokenView {
+        ends_at: row.ends_wall().map(rfc3339),
+        ended: row.ends_wall().is_some_and(|ends| ends <= wall_ms()),
+        id: row.id,
+        group: row.group.map(String::from),
+        name: row.holder.name,
+        role: Known(row.holder.role),
+        added_at: rfc3339(row.added_wall),
+        added_by: row.added_by,
+        last_used: row.used_hour.map(|hour| rfc3339(hour.saturating_mul(HOUR_MS))),
     }
 }
 
-impl Tokens {
-    pub fn of(rows: Vec<TokenRow>) -> Self {
-        Self { items: rows.into_iter().map(TokenView::of).collect() }
-    }
+pub fn describe_tokens(rows: Vec<TokenRow>) -> Tokens {
+    Tokens { items: rows.into_iter().map(describe_token).collect() }
 }
 
 /// `GET /v1/tokens`: lists the tokens, without their secrets.
@@ -55,7 +48,7 @@ impl Tokens {
     responses((status = 200, body = Tokens)),
 )]
 pub async fn list(State(backend): State<Backend>, Operator(_): Operator) -> Result<JsonBody<Tokens>, Problem> {
-    Ok(JsonBody(Tokens::of(backend.store().tokens().await?)))
+    Ok(JsonBody(describe_tokens(backend.store().tokens().await?)))
 }
 
 /// `POST /v1/tokens`: adds a token and returns its secret.
@@ -87,7 +80,7 @@ pub async fn add(
     let new = NewToken { id: key_of(&headers)?, holder: Holder { role, name: body.name }, life_ms: body.life_ms };
     let (row, token) = backend.tokens.issue_token(new, body.group, entry).await?;
     let status = if token.is_some() { StatusCode::CREATED } else { StatusCode::OK };
-    Ok((status, NO_STORE, JsonBody(AddedView { token, stored: TokenView::of(row) })).into_response())
+    Ok((status, NO_STORE, JsonBody(AddedView { token, stored: describe_token(row) })).into_response())
 }
 
 /// `DELETE /v1/tokens/{id}`: revokes a token, and closes its event streams.
@@ -106,5 +99,5 @@ pub async fn revoke(
     Extension(entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
 ) -> Result<JsonBody<TokenView>, Problem> {
-    Ok(JsonBody(TokenView::of(backend.tokens.revoke_token(&id, entry).await?)))
+    Ok(JsonBody(describe_token(backend.tokens.revoke_token(&id, entry).await?)))
 }

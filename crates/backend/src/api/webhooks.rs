@@ -10,7 +10,8 @@ use brigade_protocol::Id as IdText;
 use brigade_types::webhook::{Secret, Webhook};
 use brigade_web::webhook::alerts::{Alert, HEARTBEAT, describe_failures, list_failures};
 use brigade_web::webhook::api::{
-    DeliveryQuery, RedeliveryBody, WebhookBody, WebhookDeliveries, WebhookDelivery, WebhookView, Webhooks,
+    DeliveryQuery, RedeliveryBody, WebhookBody, WebhookDeliveries, WebhookView, Webhooks, build_webhook,
+    build_webhook_view, describe_change, describe_delivery,
 };
 
 use crate::store::{self, AuditEntry};
@@ -74,8 +75,8 @@ pub async fn put(
     }
     let url =
         backend.options().webhooks.check_target(&body.url).await.map_err(|e| Problem::new(Kind::WebhookTarget, e))?;
-    let webhook = body.build_webhook(id.as_str(), &url).map_err(|why| Problem::new(Kind::Invalid, why))?;
-    let (generated, entry) = (webhook.secret.clone(), entry.with_detail(body.describe_change(&url)));
+    let webhook = build_webhook(&body, id.as_str(), &url).map_err(|why| Problem::new(Kind::Invalid, why))?;
+    let (generated, entry) = (webhook.secret.clone(), entry.with_detail(describe_change(&body, &url)));
     backend
         .store()
         .write(move |c| Box::pin(store::put_webhook(c, webhook, body.rotate_secret, body.headers, entry)))
@@ -129,8 +130,7 @@ pub async fn test_alerts(State(backend): State<Backend>, Operator(_): Operator) 
         backend.store().write(move |c| Box::pin(store::record_alert(c, attempt, false))).await?;
     }
     describe_failures(&failed).map_or(Ok(()), |why| Err(Problem::new(Kind::WebhookTarget, why)))?;
-    let items =
-        receivers.iter().map(|(webhook, endpoint)| WebhookView::of(webhook, [0; 3], None).with_endpoint(endpoint));
+    let items = receivers.iter().map(|(webhook, endpoint)| build_webhook_view(webhook, [0; 3], None, endpoint));
     Ok(JsonBody(Webhooks { items: items.collect() }))
 }
 
@@ -153,7 +153,7 @@ pub async fn list_deliveries(
     let limit = query.check_limit()?;
     let webhook = find_webhook(&backend, &id).await?;
     let found = backend.store().list_deliveries(&webhook.id, &query, limit).await?;
-    Ok(JsonBody(WebhookDeliveries { items: found.iter().map(|d| WebhookDelivery::of(d, wall_ms())).collect() }))
+    Ok(JsonBody(WebhookDeliveries { items: found.iter().map(|d| describe_delivery(d, wall_ms())).collect() }))
 }
 
 /// `POST /v1/webhooks/{id}/redelivery`: resends messages.
@@ -201,6 +201,5 @@ async fn describe_webhook(
     generated: Option<&Secret>,
 ) -> Result<WebhookView, Problem> {
     let endpoint = backend.store().read_endpoint(webhook).await?.unwrap_or_default();
-    Ok(WebhookView::of(webhook, backend.store().count_deliveries(&webhook.id).await?, generated)
-        .with_endpoint(&endpoint))
+    Ok(build_webhook_view(webhook, backend.store().count_deliveries(&webhook.id).await?, generated, &endpoint))
 }

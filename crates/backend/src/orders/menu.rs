@@ -2,14 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::Serialize;
-use utoipa::ToSchema;
-
-use brigade_api::backend::menu::OfferView;
+use brigade_api::backend::menu::{MenuView, OfferView};
+use brigade_api::fields::Extensible::Known;
 use brigade_api::hours::HoursView;
+use brigade_api::kitchen::order::describe_details;
 use brigade_protocol::Id;
-use brigade_protocol::allergens::{AllergenDetails, Statement};
-use brigade_protocol::dish::Allergens;
+use brigade_protocol::allergens::Statement;
 use brigade_protocol::ids::OptionId;
 use brigade_protocol::offer::Offer;
 
@@ -19,46 +17,6 @@ use super::offers::merge_offer;
 use super::refusals::PlaceError;
 use super::serving::delivers_to;
 use crate::kitchens::directory::Listing;
-
-/// Recipes that can currently be ordered.
-#[derive(Serialize, ToSchema)]
-pub(crate) struct MenuView {
-    /// Recipes, ordered by name.
-    items: Vec<DetailedOffer>,
-    /// Recipes that are sold out in all open kitchens.
-    sold_out: Vec<DetailedOffer>,
-    /// Currency of all prices. Omitted if there are none. If the kitchens use several currencies, all prices are omitted: ask for the menu
-    /// of one kitchen or one place.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    currency: Option<String>,
-    /// Opening hours of the kitchen that the request named. Omitted if it is always open.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    hours: Option<HoursView>,
-}
-
-/// A recipe with the details of its allergens. They are at least as cautious as those of each kitchen.
-#[derive(Serialize, ToSchema)]
-pub(crate) struct DetailedOffer {
-    #[serde(flatten)]
-    view: OfferView,
-    /// True if the allergens of the dish or its options may be wrong. Show "ask staff" instead.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    allergens_unconfirmed: bool,
-    /// The kinds of the allergens, and those that the dish only may contain.
-    #[serde(default, skip_serializing_if = "AllergenDetails::is_empty")]
-    allergen_details: AllergenDetails,
-    /// The same for each option.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    option_allergen_details: BTreeMap<OptionId, AllergenDetails>,
-    /// Allergens that are not stated as present or absent. The dish may contain them.
-    #[serde(default, skip_serializing_if = "Allergens::is_empty")]
-    #[schema(value_type = Vec<String>)]
-    allergens_unknown: Allergens,
-    /// The same for each option that a guest can add.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[schema(value_type = BTreeMap<OptionId, Vec<String>>)]
-    option_allergens_unknown: BTreeMap<OptionId, Allergens>,
-}
 
 /// The allergens of one recipe in several kitchens.
 #[derive(Default)]
@@ -75,7 +33,7 @@ impl Statements {
         }
     }
 
-    fn describe_offer(self, mut view: OfferView) -> DetailedOffer {
+    fn describe_offer(self, mut view: OfferView) -> OfferView {
         view.offer.allergens = self.dish.allergens;
         let mut option_allergens_unknown = BTreeMap::new();
         for (id, own) in &self.options {
@@ -84,13 +42,16 @@ impl Statements {
             option_allergens_unknown.extend((!unknown.is_empty()).then(|| (id.clone(), unknown)));
         }
         let details = self.options.into_iter().map(|(id, statement)| (id, statement.details));
-        DetailedOffer {
-            view,
+        OfferView {
             allergens_unconfirmed: self.dish.is_unconfirmed,
-            allergen_details: self.dish.details,
+            allergen_details: describe_details(self.dish.details),
             allergens_unknown: self.dish.unknown,
             option_allergens_unknown,
-            option_allergen_details: details.filter(|(_, details)| !details.is_empty()).collect(),
+            option_allergen_details: details
+                .filter(|(_, details)| !details.is_empty())
+                .map(|(id, details)| (id, Known(details)))
+                .collect(),
+            ..view
         }
     }
 }
@@ -125,7 +86,7 @@ fn merge_menus<'a>(kitchens: impl IntoIterator<Item = Listing<'a>>, wall: u64) -
         for recipe in report.menu.keys().chain(unlisted) {
             let offer = report.menu.get(recipe).cloned().unwrap_or_default();
             currencies.extend(offer.price.as_ref().map(|price| price.currency.clone()));
-            let new = || OfferView { recipe: recipe.to_string(), kitchens: 0, ready_in_ms: None, offer: offer.clone() };
+            let new = || OfferView { recipe: recipe.to_string(), offer: offer.clone(), ..OfferView::default() };
             let (item, statements) = items.entry(recipe).or_insert_with(|| (new(), Statements::default()));
             statements.add_kitchen(&kitchen, recipe, &offer);
             if offer.sold_out.is_none() {
@@ -141,7 +102,7 @@ fn merge_menus<'a>(kitchens: impl IntoIterator<Item = Listing<'a>>, wall: u64) -
         currencies.clear();
     }
     let offers = items.into_values().map(|(view, statements)| statements.describe_offer(view));
-    let (items, sold_out) = offers.partition(|offer| offer.view.kitchens > 0);
+    let (items, sold_out) = offers.partition(|offer| offer.kitchens > 0);
     MenuView { items, sold_out, currency: currencies.pop_first(), hours: None }
 }
 

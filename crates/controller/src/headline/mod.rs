@@ -20,9 +20,7 @@ pub(crate) mod setup;
 #[cfg(test)]
 mod tests;
 
-use serde::Serialize;
 use serde_json::json;
-use utoipa::ToSchema;
 
 use brigade_api::kitchen::status::BackendProblem;
 use brigade_kitchen::status::KitchenState;
@@ -41,7 +39,7 @@ use findings::Finding;
 use ovens::Unattended;
 use question::{describe_question_at, join, name_order};
 
-pub use brigade_api::kitchen::headline::Level;
+pub use brigade_api::kitchen::headline::{Headline, Level};
 
 pub use control::Control;
 pub(crate) use control::Evidence;
@@ -56,8 +54,6 @@ const NEXT_ORDERS: usize = 4;
 
 /// The steps that every pizza needs. If several steps are stalled, the headline reports the one that comes first in this list.
 const STAGES: [Action; 3] = [Action::Finish, Action::Bake, Action::Prep];
-
-brigade_api::define_headline!();
 
 /// Everything that the headline depends on.
 #[derive(Clone, Debug, Default)]
@@ -119,34 +115,38 @@ struct Facts {
     next_order: Option<String>,
 }
 
-impl Headline {
-    pub fn of(kitchen: &Kitchen, now: Millis, replica: ReplicaFacts, forecasts: &Forecasts, site: &SiteConfig) -> Self {
-        Self::with_neighbours(kitchen, now, (replica, Elsewhere::Unknown), forecasts, site)
-    }
+pub fn build_headline(
+    kitchen: &Kitchen,
+    now: Millis,
+    replica: ReplicaFacts,
+    forecasts: &Forecasts,
+    site: &SiteConfig,
+) -> Headline {
+    build_headline_with_neighbours(kitchen, now, (replica, Elsewhere::Unknown), forecasts, site)
+}
 
-    /// Like `of`, for a replica that has asked the others.
-    pub(crate) fn with_neighbours(
-        kitchen: &Kitchen,
-        now: Millis,
-        (replica, elsewhere): (ReplicaFacts, Elsewhere),
-        forecasts: &Forecasts,
-        site: &SiteConfig,
-    ) -> Self {
-        let next_at = find_next_order(forecasts, kitchen, now);
-        let mut facts = gather_facts(kitchen, now, (replica, elsewhere), forecasts, site);
-        facts.next_order = next_at.map(|wall| site.format_time(wall));
-        let mut headline = facts.into_headline();
-        headline.next_order_at = next_at.filter(|_| headline.level == Level::Ok).map(brigade_web::rfc3339);
-        headline
-    }
+/// Like `build_headline`, for a replica that has asked the others.
+pub(crate) fn build_headline_with_neighbours(
+    kitchen: &Kitchen,
+    now: Millis,
+    (replica, elsewhere): (ReplicaFacts, Elsewhere),
+    forecasts: &Forecasts,
+    site: &SiteConfig,
+) -> Headline {
+    let next_at = find_next_order(forecasts, kitchen, now);
+    let mut facts = gather_facts(kitchen, now, (replica, elsewhere), forecasts, site);
+    facts.next_order = next_at.map(|wall| site.format_time(wall));
+    let mut headline = facts.into_headline();
+    headline.next_order_at = next_at.filter(|_| headline.level == Level::Ok).map(brigade_web::rfc3339);
+    headline
+}
 
-    /// Returns the headline in the form that a tablet shows. If it is too long, the last messages are omitted.
-    pub fn shorten_for_tablet(mut self) -> brigade_protocol::Headline {
-        while json!(self.messages).to_string().len() > TABLET_BYTES_MAX {
-            self.messages.pop();
-        }
-        json!({ "level": self.level, "messages": self.messages, "next_order_at": self.next_order_at })
+/// Returns the headline in the form that a tablet shows. If it is too long, the last messages are omitted.
+pub fn shorten_for_tablet(mut headline: Headline) -> brigade_protocol::Headline {
+    while json!(headline.messages).to_string().len() > TABLET_BYTES_MAX {
+        headline.messages.pop();
     }
+    json!({ "level": headline.level, "messages": headline.messages, "next_order_at": headline.next_order_at })
 }
 
 /// Returns the problems behind the headline, and the causes that this replica can't judge at present.

@@ -170,7 +170,8 @@ fn question_that_needs_hands_says_to_stop_robots() {
 fn headline_with_many_ovens_is_shortened_for_tablet() {
     let ovens_in_use = (0..100).map(|n| format!("{n:048}")).collect();
     let replica = ReplicaFacts { is_control_lost: true, ..ReplicaFacts::default() };
-    let short = Facts { has_controller: false, ovens_in_use, replica, ..dinner() }.into_headline().shorten_for_tablet();
+    let short =
+        super::shorten_for_tablet(Facts { has_controller: false, ovens_in_use, replica, ..dinner() }.into_headline());
     assert_eq!(
         (&short["level"], &short["messages"]),
         (&json!("alarm"), &json!(["headline.nobody", "headline.stop_robots"].map(Message::new)))

@@ -30,7 +30,7 @@ use super::reports::intake::{MessageAction, is_outdated_leader_message, read};
 use super::reports::throttle::Throttle;
 use super::status::BrokerStatus;
 use super::tenure::{EndOfTenure, Shared};
-use crate::headline::{Control, Headline, Observer};
+use crate::headline::{Control, Observer, build_headline, shorten_for_tablet};
 
 /// Interval at which the dispatch and monitor tasks run if nothing wakes them.
 const TICK: Duration = Duration::from_millis(200);
@@ -226,8 +226,8 @@ pub(super) fn refresh_headline(shared: &Shared, observer: &mut Observer) {
         return;
     }
     let now = shared.node.now();
-    let headline = Headline::of(&shared.node.kitchen(), now, replica, &shared.forecasts, &shared.options.site);
-    *shared.headline.lock() = Some(headline.shorten_for_tablet());
+    let headline = build_headline(&shared.node.kitchen(), now, replica, &shared.forecasts, &shared.options.site);
+    *shared.headline.lock() = Some(shorten_for_tablet(headline));
 }
 
 /// Replaces an outdated leader message on the brokers with this node's own.

@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use crate::audit_log::records_between;
-use crate::http::views::audit::AuditView;
+use crate::http::views::audit::describe_record;
 use brigade_kitchen::text::escape_controls;
 use brigade_kitchen::{AuditRecord, Command};
 use brigade_replica::RaftNode;
@@ -94,7 +94,7 @@ impl Sender {
 /// Formats a record as a syslog message, using the same representation as the API. In the header, the host name is the kitchen's name and
 /// the process ID is the node ID.
 fn format_message(node: &RaftNode, number: u64, record: AuditRecord) -> String {
-    let view = AuditView::of(number, record);
+    let view = describe_record(number, record);
     let json = escape_controls(&serde_json::to_string(&view).expect("the view has only string keys"));
     let message =
         format!("<{PRIORITY}>1 {} {} brigade {} audit - {json}", view.at, node.options().cluster, node.node_id());

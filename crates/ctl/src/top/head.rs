@@ -3,7 +3,6 @@
 
 use ratatui::text::{Line, Span};
 
-use brigade_api::fields::Extensible::Known;
 use brigade_api::kitchen::headline::Level;
 use brigade_api::kitchen::status::{PromisesView, UpOf};
 
@@ -14,7 +13,7 @@ use super::screen::Screen;
 /// Returns the header lines. If there is an alarm, only the alarm is shown, because its text may need all the lines of the header.
 pub fn lines(screen: &Screen) -> Vec<Line<'static>> {
     let headline = screen.seen.headline.as_ref();
-    let has_level = |level| headline.is_some_and(|headline| headline.level == Known(level));
+    let has_level = |level| headline.is_some_and(|headline| headline.level == level);
     let line = |text: String, tone| Line::from(Span::styled(format!(" {text}"), screen.style(tone)));
     if screen.seen.is_cut_off || has_level(Level::Alarm) {
         return vec![line(alarm::describe(headline), Tone::Bad)];

@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 
-use brigade_api::fields::Extensible::Known;
 use brigade_api::kitchen::device::ConveyorView;
 use brigade_api::kitchen::headline::{Headline, Level};
 
@@ -24,7 +23,7 @@ fn dinner() -> Screen {
 }
 
 fn headline(level: Level, text: &str) -> Option<Headline> {
-    let (level, text) = (Known(level), text.to_owned());
+    let text = text.to_owned();
     Some(Headline { level, text, messages: Vec::new(), next_order_at: None, ovens_in_use: Vec::new() })
 }
 

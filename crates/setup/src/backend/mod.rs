@@ -17,7 +17,7 @@ use clap::{Subcommand, ValueEnum};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio_util::sync::CancellationToken;
 
-use brigade_backend::api::Tokens;
+use brigade_backend::api::describe_tokens;
 use brigade_backend::store::{AuditEntry, Holder, Mode, Registration, Role};
 use brigade_backend::{Backend, NewToken, Options, check_new_id, contains_password};
 use brigade_ctl::{Confirm, tokens};
@@ -296,7 +296,7 @@ async fn print_token(
 
 async fn list_tokens(options: Options) -> Result<()> {
     let rows = open(options).await?.store().tokens().await?;
-    print!("{}", tokens::list(&serde_json::from_value(serde_json::to_value(Tokens::of(rows))?)?));
+    print!("{}", tokens::list(&serde_json::from_value(serde_json::to_value(describe_tokens(rows))?)?));
     Ok(())
 }
 

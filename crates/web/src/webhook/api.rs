@@ -1,60 +1,51 @@
 //! Request and response types for the endpoints under `/v1/webhooks`. They are the same in the kitchen and the main backend.
 
 use reqwest::Url;
-use serde::{Deserialize, Serialize};
-use utoipa::{IntoParams, ToSchema};
+use serde::Deserialize;
+use utoipa::IntoParams;
 
 use crate::access::token::check_name;
 use crate::{Fault, page_limit, rfc3339};
 use brigade_types::webhook::{Delivery, DeliveryState, Endpoint, Secret, Webhook};
 
 use super::alerts::{ALERTS, HEARTBEAT};
-use super::message::{WebhookMessage, format_secret, identify_message};
+use super::message::{build_message, format_secret, identify_message};
 use super::services::Service;
 
-pub use brigade_api::webhook::RedeliveryBody;
+pub use brigade_api::webhook::{
+    RedeliveryBody, WebhookBody, WebhookDeliveries, WebhookDelivery, WebhookView, Webhooks,
+};
 
-brigade_api::define_webhook_body!();
-
-impl WebhookBody {
-    /// Builds the webhook with a newly generated secret. `url` is the result of `Options::check_target`.
-    pub fn build_webhook(&self, id: &str, url: &Url) -> Result<Webhook, String> {
-        let shop = self.shop.as_deref().filter(|shop| ![ALERTS, HEARTBEAT].contains(shop));
-        shop.map(check_name).transpose().map_err(|why| format!("shop: {why}"))?;
-        if Service::find(url)?.is_some() && self.shop.as_deref() != Some(ALERTS) {
-            return Err("url: only a webhook for alerts can name a service".to_owned());
-        }
-        self.headers.as_ref().map(super::headers::convert_headers).transpose()?;
-        Ok(Webhook { id: id.to_owned(), url: url.to_string(), shop: self.shop.clone(), secret: Secret(rand::random()) })
+/// Builds the webhook with a newly generated secret. `url` is the result of `Options::check_target`.
+pub fn build_webhook(body: &WebhookBody, id: &str, url: &Url) -> Result<Webhook, String> {
+    let shop = body.shop.as_deref().filter(|shop| ![ALERTS, HEARTBEAT].contains(shop));
+    shop.map(check_name).transpose().map_err(|why| format!("shop: {why}"))?;
+    if Service::find(url)?.is_some() && body.shop.as_deref() != Some(ALERTS) {
+        return Err("url: only a webhook for alerts can name a service".to_owned());
     }
-
-    /// Describes the request for the audit log. The URL's path and query are omitted, because they may contain a secret.
-    pub fn describe_change(&self, url: &Url) -> String {
-        let describe = |shop: &str| shop.strip_prefix('#').map_or_else(|| format!("orders of {shop}"), str::to_owned);
-        let orders = self.shop.as_deref().map_or("all orders".to_owned(), describe);
-        format!(
-            "{}, {orders}{}",
-            url.origin().ascii_serialization(),
-            if self.rotate_secret { ", new secret" } else { "" }
-        )
-    }
+    body.headers.as_ref().map(super::headers::convert_headers).transpose()?;
+    Ok(Webhook { id: id.to_owned(), url: url.to_string(), shop: body.shop.clone(), secret: Secret(rand::random()) })
 }
 
-brigade_api::define_webhook_views!();
+/// Describes the request for the audit log. The URL's path and query are omitted, because they may contain a secret.
+pub fn describe_change(body: &WebhookBody, url: &Url) -> String {
+    let describe = |shop: &str| shop.strip_prefix('#').map_or_else(|| format!("orders of {shop}"), str::to_owned);
+    let orders = body.shop.as_deref().map_or("all orders".to_owned(), describe);
+    format!("{}, {orders}{}", url.origin().ascii_serialization(), if body.rotate_secret { ", new secret" } else { "" })
+}
 
-impl WebhookView {
-    /// Creates the API view of a webhook. The `generated` parameter is the secret that the current request created, if any. The view
-    /// includes the webhook's secret only if that secret equals `generated`.
-    pub fn of(webhook: &Webhook, [pending, delivered, failed]: [u64; 3], generated: Option<&Secret>) -> Self {
-        let Webhook { id, url, shop, secret } = webhook.clone();
-        let secret = generated.filter(|generated| **generated == secret).map(format_secret);
-        Self { id, url, shop, pending, delivered, failed, disabled: false, headers: Vec::new(), secret }
-    }
-
-    /// Adds the state of the receiver.
-    pub fn with_endpoint(self, endpoint: &Endpoint) -> Self {
-        Self { disabled: endpoint.is_disabled, headers: endpoint.headers.0.keys().cloned().collect(), ..self }
-    }
+/// Creates the API view of a webhook. The `generated` parameter is the secret that the current request created, if any. The view
+/// includes the webhook's secret only if that secret equals `generated`.
+pub fn build_webhook_view(
+    webhook: &Webhook,
+    [pending, delivered, failed]: [u64; 3],
+    generated: Option<&Secret>,
+    endpoint: &Endpoint,
+) -> WebhookView {
+    let Webhook { id, url, shop, secret } = webhook.clone();
+    let secret = generated.filter(|generated| **generated == secret).map(format_secret);
+    let headers = endpoint.headers.0.keys().cloned().collect();
+    WebhookView { id, url, shop, pending, delivered, failed, disabled: endpoint.is_disabled, headers, secret }
 }
 
 /// Selects a page of the delivery log.
@@ -87,18 +78,16 @@ impl DeliveryQuery {
     }
 }
 
-impl WebhookDelivery {
-    /// Creates the API view of a delivery. The `now` argument must come from the same clock as `Delivery::due_at`.
-    pub fn of(delivery: &Delivery, now: u64) -> Self {
-        Self {
-            number: delivery.number,
-            message_id: identify_message(delivery),
-            state: delivery.state.as_str().to_owned(),
-            attempts: delivery.attempts,
-            attempted_at: delivery.last.as_ref().map(|last| rfc3339(last.wall)),
-            result: delivery.last.as_ref().map(|last| last.text.clone()),
-            due_in_ms: (delivery.state == DeliveryState::Pending).then(|| delivery.due_at.saturating_sub(now)),
-            message: WebhookMessage::of(delivery),
-        }
+/// Creates the API view of a delivery. The `now` argument must come from the same clock as `Delivery::due_at`.
+pub fn describe_delivery(delivery: &Delivery, now: u64) -> WebhookDelivery {
+    WebhookDelivery {
+        number: delivery.number,
+        message_id: identify_message(delivery),
+        state: delivery.state.as_str().to_owned(),
+        attempts: delivery.attempts,
+        attempted_at: delivery.last.as_ref().map(|last| rfc3339(last.wall)),
+        result: delivery.last.as_ref().map(|last| last.text.clone()),
+        due_in_ms: (delivery.state == DeliveryState::Pending).then(|| delivery.due_at.saturating_sub(now)),
+        message: build_message(delivery),
     }
 }

@@ -2,38 +2,20 @@
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use hmac::{Hmac, KeyInit, Mac};
-use serde::Serialize;
 use serde_json::json;
 use sha2::Sha256;
-use utoipa::ToSchema;
 
-use brigade_api::webhook::WebhookOrder;
+use brigade_api::webhook::{WebhookMessage, WebhookOrder};
 use brigade_types::webhook::{Delivery, Notice, Secret};
 
 use super::services::{Service, escape_entities};
 
-brigade_api::define_webhook_message!();
-
-impl WebhookMessage {
-    pub fn of(delivery: &Delivery) -> Self {
-        let Notice { order, status, wall, reason, kitchen, display_number, reference } = delivery.notice.clone();
-        Self {
-            r#type: if delivery.notice.is_alert() {
-                status.clone()
-            } else {
-                format!("order.{}", status.to_lowercase())
-            },
-            timestamp: crate::rfc3339(wall),
-            data: WebhookOrder {
-                id: order,
-                status,
-                sequence: delivery.number,
-                reason,
-                kitchen,
-                display_number,
-                reference,
-            },
-        }
+pub fn build_message(delivery: &Delivery) -> WebhookMessage {
+    let Notice { order, status, wall, reason, kitchen, display_number, reference } = delivery.notice.clone();
+    WebhookMessage {
+        r#type: if delivery.notice.is_alert() { status.clone() } else { format!("order.{}", status.to_lowercase()) },
+        timestamp: crate::rfc3339(wall),
+        data: WebhookOrder { id: order, status, sequence: delivery.number, reason, kitchen, display_number, reference },
     }
 }
 
@@ -41,7 +23,7 @@ impl WebhookMessage {
 pub(super) fn format_body(delivery: &Delivery, service: Option<Service>) -> serde_json::Result<String> {
     let Notice { status, wall, reason, kitchen, .. } = &delivery.notice;
     if !delivery.notice.is_alert() {
-        return serde_json::to_string(&WebhookMessage::of(delivery));
+        return serde_json::to_string(&build_message(delivery));
     }
     let text = format!("{}: {}", kitchen.as_deref().unwrap_or_default(), reason.as_deref().unwrap_or_default());
     if let Some(service) = service {

@@ -5,7 +5,7 @@ use axum::extract::State;
 use brigade_api::kitchen::upkeep::{ReceiverView, ReceiversView};
 use brigade_kitchen::webhooks::WebhookRow;
 use brigade_web::webhook::Sender;
-use brigade_web::webhook::api::{WebhookView, Webhooks};
+use brigade_web::webhook::api::{Webhooks, build_webhook_view};
 
 use crate::http::answer::{Answer, LEADER_WAIT};
 use crate::http::problems::{Kind, Problem};
@@ -43,7 +43,7 @@ pub async fn test(State(api): State<Api>) -> Result<Answer<Webhooks>, Problem> {
     if !failures.is_empty() {
         return Err(Problem::new(Kind::WebhookTarget, failures.join("; ")));
     }
-    let describe = |row: &WebhookRow| WebhookView::of(&row.webhook, row.counts, None).with_endpoint(&row.endpoint);
+    let describe = |row: &WebhookRow| build_webhook_view(&row.webhook, row.counts, None, &row.endpoint);
     let items = list_rows(api.node()).iter().map(describe).collect();
     Ok(api.read_now(|_, _| Webhooks { items }))
 }

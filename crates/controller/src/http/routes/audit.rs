@@ -16,7 +16,7 @@ use crate::http::answer::Answer;
 use crate::http::extract::{Consistency, Query};
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
-use crate::http::views::audit::{AuditPage, AuditView};
+use crate::http::views::audit::{AuditPage, describe_record};
 use crate::http::views::words::AuditOutcomeWord;
 use brigade_web::timestamp::Moment;
 
@@ -128,7 +128,7 @@ fn page(node: &RaftNode, wanted: &Wanted, before: u64, limit: usize) -> io::Resu
             }
             before = number;
             if wanted.matches(&record) {
-                items.push(AuditView::of(number, record));
+                items.push(describe_record(number, record));
             }
             if items.len() == limit {
                 return Ok(AuditPage { items, next: Some(before).filter(|before| *before > 1) });

@@ -19,7 +19,9 @@ use crate::http::extract::{Json, MaybeJson};
 use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
-use crate::http::views::cluster::{BrokerView, ClusterView, LogView, MemberView, TenureView, TransferView};
+use crate::http::views::cluster::{
+    BrokerView, ClusterView, LogView, MemberView, TenureView, TransferView, describe_storage,
+};
 
 /// `GET /v1/cluster`: returns the state of the controller cluster, as seen by the replica that serves the request.
 ///
@@ -49,7 +51,7 @@ pub async fn show(State(api): State<Api>) -> Answer<ClusterView> {
         log,
         quorum_age_ms: api.node().quorum_age_ms(),
         tenure: tenure(&api),
-        storage: api.node().space().into(),
+        storage: describe_storage(api.node().space()),
     };
     Answer { body, index, staleness: None, status: StatusCode::OK }
 }

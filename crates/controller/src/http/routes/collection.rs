@@ -15,7 +15,7 @@ use crate::http::extract::{Existing, Id, MaybeJson};
 use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
-use crate::http::views::order::OrderView;
+use crate::http::views::order::{OrderView, describe_open_order};
 
 /// The confirmations of the person who hands an order out. The audit log records them with that person's name.
 #[derive(Default, Deserialize, ToSchema)]
@@ -61,5 +61,5 @@ pub async fn collect(
         api.write(asked.clone(), Command::ChangeOrder { order: id.clone(), change }).await?;
     }
     api.write(asked, Command::CollectOrder { order: id.clone() }).await?;
-    api.find_order_on_replica(&id, OrderView::open, |closed| api.describe_closed(closed)).await
+    api.find_order_on_replica(&id, describe_open_order, |closed| api.describe_closed(closed)).await
 }

@@ -25,8 +25,8 @@ use crate::http::access::Caller;
 use crate::http::extract::Plain;
 use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
-use crate::http::views::incident::DecisionBody;
-use crate::http::views::recipe::{AllSettings, RecipeBody};
+use crate::http::views::incident::{DecisionBody, read_decision};
+use crate::http::views::recipe::{AllSettings, RecipeBody, build_recipe_body};
 use brigade_testkit::mutation::{cases, mutated, says_what_is_wrong, survives};
 
 fn text<T: Serialize>(value: &T) -> Vec<u8> {
@@ -43,7 +43,7 @@ fn bodies() -> Vec<Vec<u8>> {
         r#"{"decision":"on_device","place":{"device":"robot1","lane":0},"actor":"anna","reason":"I see it"}"#,
         "",
     ];
-    let recipe = text(&RecipeBody::of(&built_in_menu()[0]));
+    let recipe = text(&build_recipe_body(&built_in_menu()[0]));
     let settings = text(&AllSettings::from(&Settings::default()));
     plain.iter().map(|body| body.as_bytes().to_vec()).chain([recipe, settings]).collect()
 }
@@ -98,7 +98,7 @@ proptest! {
         body::<AllSettings>(&bytes)?;
         body::<DecisionBody>(&bytes)?;
         if let Ok(said) = parse::<DecisionBody>(&json(), &bytes) {
-            let _ = said.decision();
+            let _ = read_decision(&said);
         }
         if let Ok(word) = parse_or_default::<Word>(&json(), &bytes) {
             let _ = Requester::new(Caller::Unknown, Word::default()).audit_context(&word);

@@ -7,14 +7,14 @@ use utoipa::IntoParams;
 use brigade_kitchen::{Command, DeviceId, DeviceKind, Directive, Refusal};
 use brigade_protocol::Id as IdText;
 
-use super::overrides::OverrideBody;
+use super::overrides::{OverrideBody, build_override_context};
 use crate::http::answer::Answer;
 use crate::http::extract::{Consistency, Existing, Id, MaybeJson, Plain, Query};
 use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
 use crate::http::views::Items;
-use crate::http::views::device::DeviceView;
+use crate::http::views::device::{DeviceView, describe_device};
 use crate::http::views::words::DeviceKindWord;
 
 /// Query parameters, such as `?kind=oven&state=IDLE`.
@@ -50,7 +50,7 @@ pub async fn list(State(api): State<Api>, Query(q): Query<ListQuery>) -> Result<
     };
     let read = api.read(q.consistency, |kitchen, now| {
         let devices = kitchen.devices().filter(|d| wanted(d, kitchen.name_device_state(d)));
-        devices.map(|d| DeviceView::of(d, kitchen, now)).collect()
+        devices.map(|d| describe_device(d, kitchen, now)).collect()
     });
     Ok(read.await?.map(|items| Items { items }))
 }
@@ -70,7 +70,8 @@ pub async fn show(
     Id(id): Id<DeviceId>,
     Query(query): Query<Plain>,
 ) -> Result<Answer<DeviceView>, Problem> {
-    let read = api.read(query.consistency, |kitchen, now| kitchen.device(&id).map(|d| DeviceView::of(d, kitchen, now)));
+    let read =
+        api.read(query.consistency, |kitchen, now| kitchen.device(&id).map(|d| describe_device(d, kitchen, now)));
     read.await?.or(|| Refusal::UnknownDevice { device: id.clone() }.into())
 }
 
@@ -136,10 +137,10 @@ async fn direct(
     said: impl Into<OverrideBody>,
     directive: Directive,
 ) -> Result<Answer<DeviceView>, Problem> {
-    let asked = said.into().into_context(api, requester)?;
+    let asked = build_override_context(said.into(), api, requester)?;
     let actor = asked.signature();
     api.write(asked, Command::DirectDevice { device: id.clone(), directive, actor }).await?;
-    let seen = api.read_now(|kitchen, now| kitchen.device(&id).map(|d| DeviceView::of(d, kitchen, now)));
+    let seen = api.read_now(|kitchen, now| kitchen.device(&id).map(|d| describe_device(d, kitchen, now)));
     seen.or(|| Problem::new(Kind::UnknownDevice, format!("device {id} no longer exists")))
 }
 
@@ -166,6 +167,6 @@ pub async fn confirm_cleaning(
     let command =
         Command::ConfirmCleaning { device: id.clone(), actor: asked.actor.clone(), reason: asked.reason.clone() };
     api.write(asked, command).await?;
-    let read = api.read_now(|kitchen, now| kitchen.device(&id).map(|device| DeviceView::of(device, kitchen, now)));
+    let read = api.read_now(|kitchen, now| kitchen.device(&id).map(|device| describe_device(device, kitchen, now)));
     read.or(|| Refusal::UnknownDevice { device: id.clone() }.into())
 }

@@ -11,7 +11,7 @@ use crate::http::extract::{Existing, Id, MaybeJson};
 use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
-use crate::http::views::order::OrderView;
+use crate::http::views::order::{OrderView, describe_open_order};
 
 /// `POST /v1/orders/{id}/erasure`: erases the guest's name, phone number, notes and allergy from a closed order.
 ///
@@ -35,5 +35,5 @@ pub async fn erase(
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<Answer<OrderView>, Problem> {
     api.write(requester.audit_context(&said)?, Command::ChangeGuests(GuestChange::Erase { order: id.clone() })).await?;
-    api.find_order_on_replica(&id, OrderView::open, |closed| api.describe_closed(closed)).await
+    api.find_order_on_replica(&id, describe_open_order, |closed| api.describe_closed(closed)).await
 }

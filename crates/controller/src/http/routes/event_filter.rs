@@ -58,7 +58,7 @@ impl Filter {
     }
 
     fn selects(&self, event: &EventView) -> bool {
-        (self.kinds.is_empty() || self.kinds.contains(&event.event))
+        (self.kinds.is_empty() || self.kinds.contains(&event.event.as_str()))
             && (self.device.is_none() || self.device == event.device)
             && self.concerns_order(event)
     }

@@ -5,6 +5,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, header};
 use axum::response::IntoResponse;
 
+use brigade_api::fields::Extensible;
 use brigade_kitchen::orders::doubts::Doubt;
 use brigade_kitchen::{ArchivedOrder, Kitchen, Millis, Order, OrderId, OrderStatus, incident};
 use brigade_net::clock::wall_ms;
@@ -22,7 +23,7 @@ use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
 use crate::http::state::observation::cut_off;
 use crate::http::state::peers;
-use crate::http::views::order::OrderView;
+use crate::http::views::order::{OrderView, describe_open_order};
 use crate::http::views::time::rfc3339;
 use crate::names::{find_number, name_recipe};
 
@@ -86,14 +87,15 @@ pub async fn show(
     let complete = |order: &Order, progress: GuestView, ticket: OrderView| {
         let kitchen = cluster.site.title.as_ref().unwrap_or(&cluster.kitchen).clone();
         let progress = GuestView { kitchen, replicas: replicas.clone(), ..progress };
-        let conflicts = ticket.allergy.filter(|_| order.awaits_hand_out()).into_iter().flat_map(|own| own.conflicts);
-        GuestTicket::new(progress, ticket.items, ticket.lines, &order.note, &order.allergy)
+        let allergy = ticket.allergy.and_then(Extensible::into_known);
+        let conflicts = allergy.filter(|_| order.awaits_hand_out()).into_iter().flat_map(|own| own.conflicts);
+        GuestTicket::new(progress, order.list_items(), ticket.lines, &order.note, &order.allergy)
             .with_allergens(ticket.item_allergens, conflicts)
     };
     let open = |order: &Order, kitchen: &Kitchen, now| {
         is_signed(order).then(|| {
             let progress = GuestView { expected_at: expect(&api, order, kitchen, now), ..view(order, kitchen) };
-            complete(order, progress, OrderView::open(order, kitchen, now))
+            complete(order, progress, describe_open_order(order, kitchen, now))
         })
     };
     let closed = |closed @ ArchivedOrder { order, .. }: &ArchivedOrder| {

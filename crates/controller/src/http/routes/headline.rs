@@ -2,7 +2,7 @@
 
 use axum::extract::State;
 
-use crate::headline::{Headline, ReplicaFacts};
+use crate::headline::{Headline, ReplicaFacts, build_headline_with_neighbours};
 use crate::http::answer::Answer;
 use crate::http::state::Api;
 use crate::http::state::observation::{cut_off, observe};
@@ -24,5 +24,5 @@ pub async fn show(State(api): State<Api>) -> Answer<Headline> {
 
 pub fn read(api: &Api, replica: ReplicaFacts) -> Answer<Headline> {
     let (known, site) = ((replica, api.find_elsewhere()), &api.sources().cluster.site);
-    api.read_now(|kitchen, now| Headline::with_neighbours(kitchen, now, known, &api.0.forecasts, site))
+    api.read_now(|kitchen, now| build_headline_with_neighbours(kitchen, now, known, &api.0.forecasts, site))
 }

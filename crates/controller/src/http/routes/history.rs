@@ -10,7 +10,7 @@ use crate::http::answer::Answer;
 use crate::http::extract::{Id, Plain, Query};
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
-use crate::http::views::history::HistoryView;
+use crate::http::views::history::{HistoryView, describe_archived_history, describe_open_history};
 
 /// `GET /v1/orders/{id}/history`: returns the attempts and inspection results for each pizza of an order.
 #[utoipa::path(
@@ -28,6 +28,6 @@ pub async fn show(
     Id(id): Id<OrderId>,
     Query(query): Query<Plain>,
 ) -> Result<Answer<HistoryView>, Problem> {
-    let open = |order: &_, kitchen: &_, _| HistoryView::open(order, kitchen);
-    api.find(&caller, query.consistency, &id, open, HistoryView::archived).await
+    let open = |order: &_, kitchen: &_, _| describe_open_history(order, kitchen);
+    api.find(&caller, query.consistency, &id, open, describe_archived_history).await
 }

@@ -12,7 +12,9 @@ use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
 use crate::http::views::Items;
-use crate::http::views::incident::{DecisionBody, EscalationView, IncidentView};
+use crate::http::views::incident::{
+    DecisionBody, EscalationView, IncidentView, describe_escalation, describe_incident, read_decision, remove_clearance,
+};
 
 /// Query parameters, such as `?open=true`.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
@@ -41,8 +43,8 @@ pub async fn list(State(api): State<Api>, Query(q): Query<ListQuery>) -> Result<
     let is_isolated = api.is_isolated();
     let read = api.read(q.consistency, |kitchen, now| {
         let incidents = kitchen.incidents().filter(|i| q.open.is_none_or(|open| open == i.answer.is_none()));
-        let views = incidents.map(|i| (i, IncidentView::of(i, kitchen, now)));
-        views.map(|(i, view)| if is_isolated { view.without_clearance(i) } else { view }).collect()
+        let views = incidents.map(|i| (i, describe_incident(i, kitchen, now)));
+        views.map(|(i, view)| if is_isolated { remove_clearance(view, i) } else { view }).collect()
     });
     Ok(read.await?.map(|items| Items { items }))
 }
@@ -64,7 +66,7 @@ pub async fn decide(
     Id(id): Id<u64>,
     Json(body): Json<DecisionBody>,
 ) -> Result<Answer<IncidentView>, Problem> {
-    let decision = body.decision().ok_or_else(|| {
+    let decision = read_decision(&body).ok_or_else(|| {
         let detail =
             "place is required for on_device, and not allowed for other decisions: {\"device\": …, \"lane\": …}";
         Problem::new(Kind::Invalid, detail)
@@ -104,7 +106,7 @@ pub(crate) async fn claim(
 
 fn show_incident(api: &Api, id: u64) -> Result<Answer<IncidentView>, Problem> {
     let seen = api
-        .read_now(|kitchen, now| kitchen.incidents().find(|i| i.id == id).map(|i| IncidentView::of(i, kitchen, now)));
+        .read_now(|kitchen, now| kitchen.incidents().find(|i| i.id == id).map(|i| describe_incident(i, kitchen, now)));
     seen.or(|| Refusal::UnknownIncident { incident: id }.into())
 }
 
@@ -122,7 +124,7 @@ pub async fn escalations(
     Query(query): Query<Plain>,
 ) -> Result<Answer<Items<EscalationView>>, Problem> {
     let read = api.read(query.consistency, |kitchen, now| {
-        kitchen.escalations().map(|(id, e)| EscalationView::of(*id, e, now)).collect()
+        kitchen.escalations().map(|(id, e)| describe_escalation(*id, e, now)).collect()
     });
     Ok(read.await?.map(|items| Items { items }))
 }

@@ -14,7 +14,7 @@ use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
 use crate::http::views::Items;
-use crate::http::views::menu::IngredientView;
+use crate::http::views::menu::{IngredientView, describe_stock};
 
 /// Maximum number of counts in one request, so that they fit in a log entry.
 const COUNTS_MAX: usize = 400;
@@ -124,7 +124,7 @@ async fn change_stock(api: &Api, asked: AuditContext, change: MenuChange) -> Sto
 fn list_stock(kitchen: &Kitchen) -> Items<IngredientView> {
     let describe = |outlook: Outlook| IngredientView {
         unit: kitchen.unit_of(&outlook.id).unwrap_or_default().to_owned(),
-        ..IngredientView::of(outlook)
+        ..describe_stock(outlook)
     };
     Items { items: kitchen.forecast_stock().into_iter().map(describe).collect() }
 }

@@ -2,10 +2,11 @@
 
 use axum::extract::State;
 
+use brigade_api::fields::Extensible::Known;
 use brigade_api::kitchen::hold::ZoneBody;
 use brigade_kitchen::{Command, Kitchen, Millis, Role};
 
-use super::overrides::OverrideBody;
+use super::overrides::{OverrideBody, build_override_context};
 use crate::headline::find_backend_problem;
 use crate::http::access::Caller;
 use crate::http::answer::Answer;
@@ -13,7 +14,7 @@ use crate::http::extract::{MaybeJson, Plain, Query, check_text};
 use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
-use crate::http::views::kitchen::{Backlog, KitchenView, StatisticsView};
+use crate::http::views::kitchen::{Backlog, KitchenView, StatisticsView, describe_kitchen, describe_statistics};
 
 /// `GET /v1/kitchen`: returns the kitchen's status, capacity, load and production rate.
 #[utoipa::path(
@@ -42,7 +43,10 @@ pub async fn show(
 fn view(api: &Api, kitchen: &Kitchen, now: Millis) -> (KitchenView, Backlog) {
     let backend_problem = find_backend_problem(kitchen, now, api.sources().leader.borrow().backend_problem);
     (
-        KitchenView { backend_problem, ..KitchenView::of(&api.sources().cluster, kitchen, now) },
+        KitchenView {
+            backend_problem: backend_problem.map(Known),
+            ..describe_kitchen(&api.sources().cluster, kitchen, now)
+        },
         Backlog::of(kitchen, now),
     )
 }
@@ -149,7 +153,7 @@ async fn set_held(
     held: bool,
 ) -> Result<Answer<KitchenView>, Problem> {
     let ZoneBody { zone, actor, reason, overrides } = body;
-    let asked = OverrideBody { actor, reason, overrides }.into_context(api, requester)?;
+    let asked = build_override_context(OverrideBody { actor, reason, overrides }, api, requester)?;
     // Skip name validation when releasing an existing hold. An earlier version may have accepted a zone name that is now invalid.
     let ends_hold = !held && api.node().with_kitchen(|kitchen| kitchen.held_zones().contains(&zone));
     let zone = if ends_hold { zone } else { check_text("zone", zone, 48)? };
@@ -184,5 +188,5 @@ fn check_zone(kitchen: &brigade_kitchen::Kitchen, zone: &str) -> Result<(), Prob
     responses((status = 200, body = StatisticsView)),
 )]
 pub async fn statistics(State(api): State<Api>, Query(query): Query<Plain>) -> Result<Answer<StatisticsView>, Problem> {
-    api.read(query.consistency, |kitchen, _| StatisticsView::of(kitchen)).await
+    api.read(query.consistency, |kitchen, _| describe_statistics(kitchen)).await
 }

@@ -16,7 +16,7 @@ use crate::http::answer::Answer;
 use crate::http::extract::{Consistency, Query};
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
-use crate::http::views::order::{OrderPage, OrderView, StatusFilter};
+use crate::http::views::order::{OrderPage, OrderView, StatusFilter, describe_with_forecast};
 use crate::http::views::words::StatusFilterWord;
 
 /// Maximum number of orders per page.
@@ -146,7 +146,7 @@ impl Page {
         orders.truncate(self.limit + 1);
         let forecasts = api.0.forecasts.list(&orders, kitchen, now);
         let view =
-            |(order, forecast): (&Order, _)| (order.number, OrderView::with_forecast(order, kitchen, now, forecast));
+            |(order, forecast): (&Order, _)| (order.number, describe_with_forecast(order, kitchen, now, forecast));
         orders.into_iter().zip(forecasts).map(view).collect()
     }
 
@@ -175,19 +175,22 @@ impl Page {
     }
 
     fn build_page(&self, found: Found) -> OrderPage {
-        let mut items: Vec<OrderView> = found.orders.into_values().collect();
+        let mut items = Vec::from_iter(found.orders);
         if self.direction == Direction::Newest {
             items.reverse();
         }
         // If the archive scan has not yet reached an open order's number, leave that order for a later page.
         let next_page = Self { cursor: found.scanned_upto, ..self.clone() };
-        items.retain(|order| found.scanned_upto.is_none() || !next_page.is_after_cursor(order.number));
+        items.retain(|(number, _)| found.scanned_upto.is_none() || !next_page.is_after_cursor(*number));
         let more = items.len() > self.limit;
         items.truncate(self.limit);
-        let last = items.last().map(|o| o.number);
+        let last = items.last().map(|(number, _)| *number);
         // The cursor must not advance beyond the last archived order that was scanned, or the next page would skip orders.
         let next = if more { last } else { found.scanned_upto };
-        OrderPage { items, next: next.map(|number| number.to_string()) }
+        OrderPage {
+            items: items.into_iter().map(|(_, order)| order).collect(),
+            next: next.map(|number| number.to_string()),
+        }
     }
 }
 

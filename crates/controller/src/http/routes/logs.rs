@@ -18,7 +18,7 @@ use crate::http::answer::Answer;
 use crate::http::extract::Query;
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
-use crate::http::views::log::{LogPage, LogView};
+use crate::http::views::log::{LogPage, describe_log_line};
 
 /// Maximum number of lines per page. This is a soft limit, because a log entry is never split across pages.
 const PAGE_MAX: usize = 1_000;
@@ -90,7 +90,7 @@ fn page(node: &RaftNode, query: &LogQuery, limit: usize) -> Result<LogPage, Even
         };
         for entry in &entries {
             after = entry.index;
-            items.extend(lines_of(entry).into_iter().filter(|line| query.matches(line)).map(LogView::of));
+            items.extend(lines_of(entry).into_iter().filter(|line| query.matches(line)).map(describe_log_line));
             if items.len() >= limit {
                 return Ok(LogPage { items, next: Some(after) });
             }

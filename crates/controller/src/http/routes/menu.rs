@@ -13,7 +13,7 @@ use crate::http::extract::{Existing, Id, Json, MaybeJson, Plain, Query};
 use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
-use crate::http::views::menu::MenuView;
+use crate::http::views::menu::{MenuView, describe_menu};
 
 /// `GET /v1/menu`: lists the recipes with their options, allergens and availability.
 #[utoipa::path(
@@ -25,7 +25,7 @@ use crate::http::views::menu::MenuView;
     responses((status = 200, body = MenuView)),
 )]
 pub async fn show(State(api): State<Api>, Query(query): Query<Plain>) -> Result<Answer<MenuView>, Problem> {
-    api.read(query.consistency, |kitchen, _| MenuView::of(kitchen)).await
+    api.read(query.consistency, |kitchen, _| describe_menu(kitchen)).await
 }
 
 /// `POST /v1/menu/sold-out`: marks a recipe, option or ingredient as sold out.
@@ -100,7 +100,7 @@ pub async fn remove_recipe(
 
 async fn change_menu(api: &Api, asked: AuditContext, change: MenuChange) -> Result<Answer<MenuView>, Problem> {
     api.write(asked, Command::ChangeMenu(change)).await?;
-    Ok(api.read_now(|kitchen, _| MenuView::of(kitchen)))
+    Ok(api.read_now(|kitchen, _| describe_menu(kitchen)))
 }
 
 fn name_article(kind: ArticleKind, id: IdText) -> Article {

@@ -1,18 +1,10 @@
 //! Handlers for editing an order, changing its items, cancelling one pizza, and undoing a collection.
 
-use std::collections::BTreeSet;
-
 use axum::extract::State;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
-use brigade_api::Timestamp;
-use brigade_api::allergy::{Avoided, AvoidedWord, check_fields};
-use brigade_api::fields::read_nullable;
-use brigade_api::kitchen::placing::{ItemsBody, choose_time};
-use brigade_kitchen::allergens::{Allergy, Conflict};
-use brigade_kitchen::item::{Item, read_optional_items};
-use brigade_kitchen::text::read_optional_line;
+use brigade_api::allergy::{Avoided, check_fields};
+use brigade_api::kitchen::placing::{EditBody, ItemsBody, choose_time};
+use brigade_kitchen::allergens::Allergy;
 use brigade_kitchen::{AuditContext, Command, Edit, OrderChange, OrderId, PizzaId, Timing};
 use brigade_protocol::Id as IdText;
 
@@ -25,33 +17,7 @@ use crate::http::extract::{Existing, Id, Json, MaybeJson, PizzaPath};
 use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
-use crate::http::views::order::OrderView;
-
-brigade_api::define_edit_body! {
-    /// Allergens to add to those that the guest avoids. None is ever removed. Requires rules version 10.
-    #[serde(default)]
-    #[schema(value_type = Vec<AvoidedWord>)]
-    pub avoid_allergens: Avoided,
-    /// Accept all conflicts that the edited order has with its allergy. The decision is recorded.
-    #[serde(default)]
-    pub accept_allergen_conflicts: bool,
-    /// For each dish in `items`, the allergens that only its guest avoids. Count a dish with a quantity that many times.
-    /// This field and those below require rules version 11.
-    #[serde(default)]
-    #[schema(value_type = Vec<Vec<AvoidedWord>>)]
-    pub avoid_by_item: Vec<Avoided>,
-    /// Accept only these conflicts, as a refusal has listed them in `conflicts`. The decision is recorded.
-    #[serde(default)]
-    #[schema(value_type = Vec<Conflict>)]
-    pub accepted_conflicts: BTreeSet<Conflict>,
-    /// Adds a note by staff. It is kept apart from the guest's note, and no guest sees it.
-    #[serde(default)]
-    #[schema(min_length = 1, max_length = 300)]
-    pub staff_note: Option<String>,
-    /// Make a scheduled order as soon as possible. This has the same effect as null for `ready_at`.
-    #[serde(default)]
-    pub asap: bool,
-}
+use crate::http::views::order::{OrderView, describe_open_order};
 
 /// `PATCH /v1/orders/{id}`: edits the time, the note or the items of an order, or adds an allergy.
 ///
@@ -187,5 +153,5 @@ async fn change(
     change: OrderChange,
 ) -> Result<Answer<OrderView>, Problem> {
     api.write(asked, Command::ChangeOrder { order: id.clone(), change }).await?;
-    api.find_order_on_replica(&id, OrderView::open, |closed| api.describe_closed(closed)).await
+    api.find_order_on_replica(&id, describe_open_order, |closed| api.describe_closed(closed)).await
 }

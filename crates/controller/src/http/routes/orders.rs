@@ -1,21 +1,13 @@
 //! Handlers for placing, fetching and cancelling orders. See also `list`, `history` and `collection`.
 
-use std::collections::BTreeSet;
-
 use axum::extract::State;
 use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use serde::Deserialize;
-use utoipa::ToSchema;
 
-use brigade_api::Timestamp;
-use brigade_api::allergy::{Avoided, AvoidedWord, check_fields};
-use brigade_kitchen::allergens::Conflict;
-use brigade_kitchen::handover::{Destination, Handover};
-use brigade_kitchen::item::read_items;
+use brigade_api::allergy::check_fields;
+use brigade_kitchen::handover::Handover;
 use brigade_kitchen::order::archive_key;
 use brigade_kitchen::rows::decode;
-use brigade_kitchen::text::read_line;
 use brigade_kitchen::{
     ArchivedOrder, AuditContext, Command, Item, Kitchen, Millis, NewOrder, Order, OrderId, Refusal, Reply, Ticket,
 };
@@ -29,85 +21,46 @@ use crate::http::extract::{Consistency, Existing, Id, Json, MaybeJson, Plain, Qu
 use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
-use crate::http::views::order::OrderView;
+use crate::http::views::order::{OrderView, add_lines, describe_archived_order, describe_with_forecast};
 use crate::http::views::priced::PricedOrder;
 
-brigade_api::define_new_order_body! {
-    /// Allergens that the guest avoids. Requires rules version 10.
-    #[serde(default)]
-    #[schema(value_type = Vec<AvoidedWord>)]
-    pub avoid_allergens: Avoided,
-    /// Place the order even if its dishes conflict with `avoid_allergens`. The decision is recorded.
-    #[serde(default)]
-    pub accept_allergen_conflicts: bool,
-    /// For each dish in `items`, the allergens that only its guest avoids. Count a dish with a quantity that many times.
-    /// This field and those below require rules version 11.
-    #[serde(default)]
-    #[schema(value_type = Vec<Vec<AvoidedWord>>)]
-    pub avoid_by_item: Vec<Avoided>,
-    /// Accept only these conflicts, as a refusal has listed them in `conflicts`. The decision is recorded.
-    #[serde(default)]
-    #[schema(value_type = Vec<Conflict>)]
-    pub accepted_conflicts: BTreeSet<Conflict>,
-    /// How the order reaches its guest.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub destination: Option<Destination>,
-    /// Name or number of the table. It implies the destination `table`.
-    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
-    #[schema(max_length = 16)]
-    pub table: String,
-    /// The guest's phone number. It is on no label, and not on the guest's page.
-    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
-    #[schema(max_length = 40)]
-    pub phone: String,
+pub use brigade_api::kitchen::placing::NewOrderBody;
+
+/// Rejects an order that is too large or has conflicting fields, so that it never reaches the log.
+pub(in crate::http) fn check_new_order(body: &NewOrderBody) -> Result<(), Problem> {
+    if body.ready_at.is_some() && body.promise_ms.is_some() {
+        return Err(Problem::new(Kind::Invalid, "ready_at and promise_ms are mutually exclusive: send only one"));
+    }
+    read_ticket(body)
+        .check()
+        .and_then(|()| read_handover(body).check())
+        .map_err(|why| Problem::new(Kind::Invalid, why))?;
+    check_fields(Some(&body.items), &body.avoid_by_item, &body.accepted_conflicts, None)
+        .map_err(|why| Problem::new(Kind::Invalid, why))?;
+    check_items(&body.items, &body.note)
 }
 
-impl NewOrderBody {
-    /// Rejects an order that is too large or has conflicting fields, so that it never reaches the log.
-    pub(in crate::http) fn check(&self) -> Result<(), Problem> {
-        if self.ready_at.is_some() && self.promise_ms.is_some() {
-            return Err(Problem::new(Kind::Invalid, "ready_at and promise_ms are mutually exclusive: send only one"));
-        }
-        self.ticket().check().and_then(|()| self.handover().check()).map_err(|why| Problem::new(Kind::Invalid, why))?;
-        check_fields(Some(&self.items), &self.avoid_by_item, &self.accepted_conflicts, None)
-            .map_err(|why| Problem::new(Kind::Invalid, why))?;
-        check_items(&self.items, &self.note)
-    }
+fn read_handover(body: &NewOrderBody) -> Handover {
+    Handover::new(body.destination, &body.table, &body.phone)
+}
 
-    fn handover(&self) -> Handover {
-        Handover::new(self.destination, &self.table, &self.phone)
+fn read_ticket(body: &NewOrderBody) -> Ticket {
+    Ticket {
+        display_number: body.display_number.clone(),
+        guest_name: body.guest_name.clone(),
+        reference: body.reference.clone(),
     }
+}
 
-    fn ticket(&self) -> Ticket {
-        Ticket {
-            display_number: self.display_number.clone(),
-            guest_name: self.guest_name.clone(),
-            reference: self.reference.clone(),
-        }
-    }
-
-    fn into_order(self, id: OrderId, asked: &AuditContext) -> NewOrder {
-        let (ticket, ready_wall) = (self.ticket(), self.ready_at.map(|time| time.0));
-        let handover = self.handover();
-        let Self { items, note, priority, promise_ms, .. } = self;
-        let allergy = self.avoid_allergens.to_allergy(&items, &self.avoid_by_item);
-        let shown_conflicts = self.accepted_conflicts;
-        let accepts = self.accept_allergen_conflicts || !shown_conflicts.is_empty();
-        let consent = (accepts && !allergy.is_empty()).then(|| sign_consent(asked));
-        NewOrder {
-            id,
-            items,
-            note,
-            priority,
-            promise_ms,
-            ticket,
-            ready_wall,
-            allergy,
-            consent,
-            shown_conflicts,
-            handover,
-        }
-    }
+fn build_new_order(body: NewOrderBody, id: OrderId, asked: &AuditContext) -> NewOrder {
+    let (ticket, ready_wall) = (read_ticket(&body), body.ready_at.map(|time| time.0));
+    let handover = read_handover(&body);
+    let NewOrderBody { items, note, priority, promise_ms, .. } = body;
+    let allergy = body.avoid_allergens.to_allergy(&items, &body.avoid_by_item);
+    let shown_conflicts = body.accepted_conflicts;
+    let accepts = body.accept_allergen_conflicts || !shown_conflicts.is_empty();
+    let consent = (accepts && !allergy.is_empty()).then(|| sign_consent(asked));
+    NewOrder { id, items, note, priority, promise_ms, ticket, ready_wall, allergy, consent, shown_conflicts, handover }
 }
 
 pub(in crate::http) fn check_items(items: &[Item], note: &str) -> Result<(), Problem> {
@@ -156,15 +109,15 @@ pub async fn place(
     Json(body): Json<NewOrderBody>,
 ) -> Result<Response, Problem> {
     api.refuse_if_disk_nearly_full(&id)?;
-    body.check()?;
+    check_new_order(&body)?;
     let asked = requester.context_from_headers()?;
-    let new = body.into_order(id.clone(), &asked);
+    let new = build_new_order(body, id.clone(), &asked);
     let created = match api.write(asked, Command::PlaceOrder(new)).await? {
         Reply::Placed { created, .. } => created,
         Reply::Done | Reply::Unchanged | Reply::InCharge { .. } | Reply::Refused(_) => false,
     };
     let open = |order: &Order, kitchen: &Kitchen, now| {
-        let view = OrderView::with_forecast(order, kitchen, now, api.0.forecasts.get(order, kitchen, now));
+        let view = describe_with_forecast(order, kitchen, now, api.0.forecasts.get(order, kitchen, now));
         PricedOrder { order: view, total: kitchen.price_order(order) }
     };
     let mut answer = api.find_order_on_replica(&id, open, |closed| api.price_closed(closed)).await?;
@@ -240,7 +193,7 @@ pub async fn show(
     Query(query): Query<Plain>,
 ) -> Result<Answer<PricedOrder>, Problem> {
     let open = |order: &Order, kitchen: &Kitchen, now| {
-        let view = OrderView::with_forecast(order, kitchen, now, Forecast::compute(order, kitchen));
+        let view = describe_with_forecast(order, kitchen, now, Forecast::compute(order, kitchen));
         PricedOrder { order: view, total: kitchen.price_order(order) }
     };
     api.find(&caller, query.consistency, &id, open, |closed| api.price_closed(closed)).await
@@ -355,7 +308,7 @@ impl Api {
     pub(in crate::http) fn describe_closed(&self, archived: &ArchivedOrder) -> OrderView {
         let now = self.node().now();
         self.node().with_kitchen(|kitchen| {
-            OrderView::archived(archived).with_lines(&archived.order, archived.pizzas.iter(), kitchen, now)
+            add_lines(describe_archived_order(archived), &archived.order, archived.pizzas.iter(), kitchen, now)
         })
     }
 

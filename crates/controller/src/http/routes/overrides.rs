@@ -1,8 +1,5 @@
 //! Parses requests that override holds placed by other people. The kitchen decides whether to grant each request (`kitchen::holds`).
 
-use serde::Deserialize;
-use utoipa::ToSchema;
-
 use brigade_kitchen::access::NAME_LENGTH_MAX;
 use brigade_kitchen::holds::HOLDS_MAX;
 use brigade_kitchen::{AuditContext, Kitchen};
@@ -12,38 +9,31 @@ use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{ACTOR_LENGTH_MAX, Requester, Word};
 use crate::http::state::Api;
 
+pub use brigade_api::kitchen::hold::OverrideBody;
+
 /// Maximum length of a hold owner's name, in characters. The name consists of the token name, a colon, a space and the person's name.
 const OWNER_LENGTH_MAX: usize = NAME_LENGTH_MAX + 2 + ACTOR_LENGTH_MAX;
 
-brigade_api::define_override_body!();
-
-impl From<Word> for OverrideBody {
-    fn from(Word { actor, reason }: Word) -> Self {
-        Self { actor, reason, overrides: Vec::new() }
+/// Builds the audit context, including the owners whose holds are being overridden.
+pub(in crate::http) fn build_override_context(
+    body: OverrideBody,
+    api: &Api,
+    requester: &Requester,
+) -> Result<AuditContext, Problem> {
+    let OverrideBody { actor, reason, overrides } = body;
+    let mut asked = requester.audit_context(&Word { actor, reason })?;
+    if overrides.len() > HOLDS_MAX {
+        return Err(Problem::new(Kind::Invalid, format!("override lists too many owners: the maximum is {HOLDS_MAX}")));
     }
-}
-
-impl OverrideBody {
-    /// Builds the audit context, including the owners whose holds are being overridden.
-    pub(in crate::http) fn into_context(self, api: &Api, requester: &Requester) -> Result<AuditContext, Problem> {
-        let Self { actor, reason, overrides } = self;
-        let mut asked = requester.audit_context(&Word { actor, reason })?;
-        if overrides.len() > HOLDS_MAX {
-            return Err(Problem::new(
-                Kind::Invalid,
-                format!("override lists too many owners: the maximum is {HOLDS_MAX}"),
-            ));
-        }
-        // Ignore overrides until all replicas have been upgraded. Until then, holds have no owners, and older replicas would omit
-        // `overrides` from their audit records.
-        if !api.node().with_kitchen(Kitchen::rules).records_hold_owners() {
-            return Ok(asked);
-        }
-        // The kitchen requires a reason for an override. Text that consists only of invisible characters must not count as a reason.
-        if !overrides.is_empty() && !asked.reason.contains(char::is_alphanumeric) {
-            asked.reason.clear();
-        }
-        let overrides = overrides.into_iter().map(|owner| check_text("override", owner, OWNER_LENGTH_MAX));
-        Ok(AuditContext { overrides: overrides.collect::<Result<_, _>>()?, ..asked })
+    // Ignore overrides until all replicas have been upgraded. Until then, holds have no owners, and older replicas would omit
+    // `overrides` from their audit records.
+    if !api.node().with_kitchen(Kitchen::rules).records_hold_owners() {
+        return Ok(asked);
     }
+    // The kitchen requires a reason for an override. Text that consists only of invisible characters must not count as a reason.
+    if !overrides.is_empty() && !asked.reason.contains(char::is_alphanumeric) {
+        asked.reason.clear();
+    }
+    let overrides = overrides.into_iter().map(|owner| check_text("override", owner, OWNER_LENGTH_MAX));
+    Ok(AuditContext { overrides: overrides.collect::<Result<_, _>>()?, ..asked })
 }

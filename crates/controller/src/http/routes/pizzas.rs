@@ -12,8 +12,8 @@ use crate::http::extract::{Id, Json, PizzaPath, Plain, Query};
 use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
-use crate::http::views::order::OrderView;
-use crate::http::views::pizza::PizzaView;
+use crate::http::views::order::{OrderView, describe_open_order};
+use crate::http::views::pizza::{PizzaView, describe_discarded_pizza, describe_pizza};
 
 /// `GET /v1/pizzas/{id}`: returns one pizza, including its location, remaining baking time and time until it burns.
 #[utoipa::path(
@@ -71,7 +71,7 @@ pub async fn remake(
     api.wait_until_written(seen.index).await?;
     let closed = find_closed_order(&api, id)?.and_then(|ArchivedOrder { order, pizzas }| {
         let now = order.ended_at.unwrap_or(order.placed_at);
-        pizzas.iter().find(|p| p.id.item == id.item).map(|p| PizzaView::of(p, now))
+        pizzas.iter().find(|p| p.id.item == id.item).map(|p| describe_pizza(p, now))
     });
     seen.map(|_| closed).or(|| unknown(id))
 }
@@ -100,7 +100,7 @@ pub async fn write_off(
     let (actor, reason) = (asked.actor.clone(), asked.reason.clone());
     api.write(asked, Command::WriteOffPizza { pizza: id, actor, reason }).await?;
     let order = find_order_id(&api, &caller, id).await?;
-    api.find_order_on_replica(&order, OrderView::open, |closed| api.describe_closed(closed)).await
+    api.find_order_on_replica(&order, describe_open_order, |closed| api.describe_closed(closed)).await
 }
 
 fn sign_rejection(requester: &Requester, body: RemakeBody) -> Result<AuditContext, Problem> {
@@ -117,12 +117,12 @@ fn sign_rejection(requester: &Requester, body: RemakeBody) -> Result<AuditContex
 fn find_current(id: PizzaId, kitchen: &Kitchen, now: Millis) -> Option<PizzaView> {
     let order = kitchen.orders().find(|o| o.number == id.order)?;
     let current = order.pizzas.get(order.find_position(id)?)?;
-    kitchen.pizza(*current).map(|p| PizzaView::of(p, now))
+    kitchen.pizza(*current).map(|p| describe_pizza(p, now))
 }
 
 fn find_open(caller: &Caller, id: PizzaId, kitchen: &Kitchen, now: Millis) -> Option<PizzaView> {
     let order = find_open_order(caller, id, kitchen)?;
-    kitchen.pizza(id).map(|p| PizzaView::of(p, now)).or_else(|| find_discarded(id, order, now))
+    kitchen.pizza(id).map(|p| describe_pizza(p, now)).or_else(|| find_discarded(id, order, now))
 }
 
 /// Returns the pizza's order if the order is open and the caller may see it.
@@ -154,12 +154,12 @@ fn find_archived(api: &Api, caller: &Caller, id: PizzaId) -> Result<Option<Pizza
     let visible = find_closed_order(api, id)?.filter(|archived| caller.may_see(&archived.order));
     let Some(ArchivedOrder { order, pizzas }) = visible else { return Ok(None) };
     let now = order.ended_at.unwrap_or(order.placed_at);
-    let current = pizzas.iter().find(|p| p.id == id).map(|p| PizzaView::of(p, now));
+    let current = pizzas.iter().find(|p| p.id == id).map(|p| describe_pizza(p, now));
     Ok(current.or_else(|| find_discarded(id, &order, now)))
 }
 
 fn find_discarded(id: PizzaId, order: &Order, now: Millis) -> Option<PizzaView> {
-    order.discarded.iter().find(|d| d.pizza == id).map(|d| PizzaView::discarded(d, order, now))
+    order.discarded.iter().find(|d| d.pizza == id).map(|d| describe_discarded_pizza(d, order, now))
 }
 
 pub(in crate::http) fn unknown(id: PizzaId) -> Problem {

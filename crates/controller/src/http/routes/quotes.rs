@@ -10,7 +10,7 @@ use brigade_kitchen::{DeviceId, Item, Kitchen, Millis, PizzaId, Recipe, Refusal}
 use brigade_net::clock::wall_ms;
 use brigade_protocol::Id as IdText;
 
-use super::orders::NewOrderBody;
+use super::orders::{NewOrderBody, check_new_order};
 use super::pizzas::find_open_order;
 use crate::headline::ReplicaFacts;
 use crate::http::access::Caller;
@@ -21,7 +21,7 @@ use crate::http::state::Api;
 use crate::http::state::observation::{cut_off, observe};
 use crate::http::views::Items;
 use crate::http::views::priced::PricedQuote;
-use crate::http::views::quote::{QuoteView, WhyView};
+use crate::http::views::quote::{WhyView, describe_explanation, describe_quote};
 
 /// `POST /v1/quotes`: estimates when an order would be ready, without placing it.
 ///
@@ -36,7 +36,7 @@ use crate::http::views::quote::{QuoteView, WhyView};
     extensions(("x-problems" = json!([Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::CapacityExceeded, Kind::KitchenOutOfOrder, Kind::KitchenClosed]))),
 )]
 pub async fn quote(State(api): State<Api>, Json(body): Json<NewOrderBody>) -> Result<Answer<PricedQuote>, Problem> {
-    body.check()?;
+    check_new_order(&body)?;
     if body.promise_ms.is_some_and(|ms| ms > PROMISE_MS_MAX) {
         return Err(Problem::new(
             Kind::Invalid,
@@ -71,7 +71,7 @@ fn quoted(body: &NewOrderBody, kitchen: &Kitchen, replica: &ReplicaFacts, now: M
     // An order for later is not made before its time.
     let delay = |ms: Millis| ms.max(due_in_ms.unwrap_or(0));
     let quote = Quote { p50_ms: delay(quote.p50_ms), p95_ms: delay(quote.p95_ms), ..quote };
-    Ok(PricedQuote { quote: QuoteView::of(quote, promise_ms, kitchen, now), total: kitchen.price_items(&body.items) })
+    Ok(PricedQuote { quote: describe_quote(quote, promise_ms, kitchen, now), total: kitchen.price_items(&body.items) })
 }
 
 /// Returns the time that the slowest item needs on its own. It stands in for a forecast while the devices are off.
@@ -97,7 +97,7 @@ pub async fn explain_device(
 ) -> Result<Answer<Items<WhyView>>, Problem> {
     let read = api.read(query.consistency, |kitchen, _| kitchen.explain_device(&id));
     let answer = read.await?.or(|| Refusal::UnknownDevice { device: id.clone() }.into())?;
-    Ok(answer.map(|all| Items { items: all.into_iter().map(WhyView::of).collect() }))
+    Ok(answer.map(|all| Items { items: all.into_iter().map(describe_explanation).collect() }))
 }
 
 /// `GET /v1/pizzas/{id}/explanation`: explains what a pizza in an open order is waiting for.
@@ -122,5 +122,5 @@ pub async fn explain_pizza(
     let unknown =
         || Problem::new(Kind::UnknownPizza, format!("no open order contains pizza {id}")).with("pizza", id.to_string());
     let answer = read.await?.or(unknown)?;
-    Ok(answer.map(|why| Items { items: vec![WhyView::of(why)] }))
+    Ok(answer.map(|why| Items { items: vec![describe_explanation(why)] }))
 }

@@ -15,7 +15,7 @@ use crate::http::problems::{Kind, Problem};
 use crate::http::requester::Requester;
 use crate::http::state::Api;
 use crate::http::views::Items;
-use crate::http::views::recipe::{AllSettings, RecipeBody, RecipeView};
+use crate::http::views::recipe::{AllSettings, RecipeBody, RecipeView, build_recipe, describe_recipe};
 
 /// `GET /v1/recipes`: lists the recipes on the menu.
 #[utoipa::path(
@@ -27,7 +27,7 @@ use crate::http::views::recipe::{AllSettings, RecipeBody, RecipeView};
     responses((status = 200, body = Items<RecipeView>)),
 )]
 pub async fn list(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answer<Items<RecipeView>>, Problem> {
-    let read = api.read(q.consistency, |kitchen, _| kitchen.recipes().map(RecipeView::of).collect());
+    let read = api.read(q.consistency, |kitchen, _| kitchen.recipes().map(describe_recipe).collect());
     Ok(read.await?.map(|items| Items { items }))
 }
 
@@ -46,7 +46,7 @@ pub async fn show(
     Id(id): Id<RecipeId>,
     Query(query): Query<Plain>,
 ) -> Result<Answer<RecipeView>, Problem> {
-    let read = api.read(query.consistency, |kitchen, _| kitchen.recipe(&id).map(RecipeView::of));
+    let read = api.read(query.consistency, |kitchen, _| kitchen.recipe(&id).map(describe_recipe));
     read.await?.or(|| no_such(&id))
 }
 
@@ -87,7 +87,8 @@ pub async fn put(
     // A client that does not know the flag must not confirm the allergens by leaving it out.
     let allergens_unconfirmed =
         body.allergens_unconfirmed.or(before.as_ref().map(|old| old.state_allergens().is_unconfirmed));
-    let mut recipe = RecipeBody { allergens_unconfirmed, ..body }.named(id.clone());
+    let mut recipe = build_recipe(RecipeBody { allergens_unconfirmed, ..body }, id.clone())
+        .map_err(|why| Problem::new(Kind::Invalid, why.to_string()))?;
     recipe.check_texts().map_err(|why| Problem::new(Kind::Invalid, why))?;
     recipe.reconcile_allergens(before.as_ref());
     recipe.fit_allergens_to(rules);
@@ -95,7 +96,7 @@ pub async fn put(
     if is_new && api.node().with_kitchen(|kitchen| kitchen.recipes().count()) >= DISHES_MAX {
         return Err(Problem::new(Kind::Invalid, format!("the menu has {DISHES_MAX} dishes: remove one first")));
     }
-    let describe = |before| changes(&RecipeView::of(before), &RecipeView::of(&recipe), &["version"]);
+    let describe = |before| changes(&describe_recipe(before), &describe_recipe(&recipe), &["version"]);
     let change = before.as_ref().map_or("new".to_owned(), describe);
     let reply = api
         .write(
@@ -106,7 +107,7 @@ pub async fn put(
     let mut answer = api.read_now(|kitchen, _| kitchen.recipe(&id).cloned()).or(|| no_such(&id))?.map(|stored| {
         let kept = brigade_menu::warn_of_kept([(&stored, &recipe)].into_iter());
         let warnings = kept.into_iter().chain(brigade_menu::list_warnings(before.as_ref(), &stored)).collect();
-        RecipeView { warnings, ..RecipeView::of(&stored) }
+        RecipeView { warnings, ..describe_recipe(&stored) }
     });
     if reply != Reply::Unchanged && is_new {
         answer.status = axum::http::StatusCode::CREATED;

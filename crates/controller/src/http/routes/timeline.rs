@@ -15,7 +15,7 @@ use crate::http::extract::{Existing, Id, Plain, Query};
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
 use crate::http::views::Items;
-use crate::http::views::order::OrderView;
+use crate::http::views::order::{OrderView, describe_open_order};
 
 /// Maximum number of orders with one number. A shop may give all its orders the same.
 const FOUND_MAX: usize = 20;
@@ -66,7 +66,8 @@ pub async fn find(
     let found = api.read_past(query.consistency, move |source| find_by_number(source, &day, number)).await?;
     let mut items = Vec::new();
     for id in found.body.iter().take(FOUND_MAX) {
-        items.push(api.find_order_on_replica(id, OrderView::open, |closed| api.describe_closed(closed)).await?.body);
+        items
+            .push(api.find_order_on_replica(id, describe_open_order, |closed| api.describe_closed(closed)).await?.body);
     }
     Ok(found.map(|_| Items { items }))
 }

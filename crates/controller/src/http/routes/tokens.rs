@@ -18,11 +18,25 @@ use crate::http::problems::{Kind, Problem};
 use crate::http::requester::Requester;
 use crate::http::state::Api;
 use crate::http::views::Items;
-use crate::http::views::token::{AccessView, AddedView, TokenView};
+use crate::http::views::token::{AccessView, AddedView, TokenView, describe_access, describe_token};
 use crate::http::views::words::TokenRoleWord;
 use brigade_protocol::Id as IdText;
 
-brigade_api::define_new_token_body!();
+/// A request to add an API token. The token's ID is taken from the `Idempotency-Key` header.
+#[derive(Clone, Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewTokenBody {
+    /// Name of the owner: 1 to 48 letters, digits and `_ . @ -`. The audit log uses this name.
+    #[schema(max_length = 48, pattern = r"^[\w.@-]{1,48}$", example = "ann")]
+    pub name: String,
+    /// Role of the token. It determines which requests are allowed.
+    #[schema(value_type = TokenRoleWord)]
+    pub role: Role,
+    /// Lifetime of the token, in milliseconds. Default: the token never expires.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<u64>, minimum = 1_000, maximum = 315_360_000_000_u64)]
+    pub life_ms: Option<Millis>,
+}
 
 /// `GET /v1/access`: returns the caller's name, role and permissions.
 #[utoipa::path(
@@ -33,7 +47,7 @@ brigade_api::define_new_token_body!();
     responses((status = 200, body = AccessView)),
 )]
 pub async fn access(State(api): State<Api>, caller: Caller) -> JsonBody<AccessView> {
-    JsonBody(AccessView::of(&caller, api.sources().access.mode == Mode::Open))
+    JsonBody(describe_access(&caller, api.sources().access.mode == Mode::Open))
 }
 
 /// `GET /v1/tokens`: lists the API tokens, without their secrets.
@@ -47,7 +61,7 @@ pub async fn access(State(api): State<Api>, caller: Caller) -> JsonBody<AccessVi
 )]
 pub async fn list(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answer<Items<TokenView>>, Problem> {
     let wall = wall_ms();
-    let read = api.read(q.consistency, |kitchen, _| kitchen.tokens().map(|t| TokenView::of(t, wall)).collect());
+    let read = api.read(q.consistency, |kitchen, _| kitchen.tokens().map(|t| describe_token(t, wall)).collect());
     Ok(read.await?.map(|items| Items { items }))
 }
 
@@ -91,7 +105,7 @@ pub async fn add(
     let actor = asked.actor.clone();
     let reply = api.write(asked, Command::AddToken { new, first: false, actor }).await?;
     let is_added = reply == Reply::Done;
-    let kept = api.read_now(|kitchen, _| kitchen.token(&id).map(|t| TokenView::of(t, wall_ms())));
+    let kept = api.read_now(|kitchen, _| kitchen.token(&id).map(|t| describe_token(t, wall_ms())));
     let kept = kept.or(|| brigade_kitchen::Refusal::UnknownToken { token: id.clone() }.into())?;
     let mut answer = kept.map(|kept| AddedView { token: is_added.then_some(token), kept });
     answer.status = if is_added { StatusCode::CREATED } else { StatusCode::OK };
@@ -120,7 +134,7 @@ pub async fn revoke(
     requester: Requester,
     Id(Existing(id)): Id<Existing<TokenId>>,
 ) -> Result<Answer<TokenView>, Problem> {
-    let known = api.read_now(|kitchen, _| kitchen.token(&id).map(|t| TokenView::of(t, wall_ms())));
+    let known = api.read_now(|kitchen, _| kitchen.token(&id).map(|t| describe_token(t, wall_ms())));
     if known.body.as_ref().is_some_and(|token| token.root) && !caller.is_root() {
         return Err(Problem::needs_root());
     }

@@ -10,7 +10,8 @@ use brigade_kitchen::webhooks::{DeliveryState, Secret, WebhookChange, render_del
 use brigade_kitchen::{AuditContext, Command};
 use brigade_protocol::Id as IdText;
 use brigade_web::webhook::api::{
-    DeliveryQuery, RedeliveryBody, WebhookBody, WebhookDeliveries, WebhookDelivery, WebhookView, Webhooks,
+    DeliveryQuery, RedeliveryBody, WebhookBody, WebhookDeliveries, WebhookView, Webhooks, build_webhook,
+    build_webhook_view, describe_change, describe_delivery,
 };
 
 use crate::http::answer::Answer;
@@ -33,7 +34,7 @@ pub async fn list(State(api): State<Api>) -> Result<Answer<Webhooks>, Problem> {
         kitchen
             .webhooks()
             .values()
-            .map(|row| WebhookView::of(&row.webhook, row.counts, None).with_endpoint(&row.endpoint))
+            .map(|row| build_webhook_view(&row.webhook, row.counts, None, &row.endpoint))
             .collect()
     });
     Ok(read.await?.map(|items| Webhooks { items }))
@@ -62,9 +63,9 @@ pub async fn put(
     Json(body): Json<WebhookBody>,
 ) -> Result<Response, Problem> {
     let url = api.sources().webhooks.check_target(&body.url).await.map_err(|e| Problem::new(Kind::WebhookTarget, e))?;
-    let webhook = body.build_webhook(id.as_str(), &url).map_err(|why| Problem::new(Kind::Invalid, why))?;
+    let webhook = build_webhook(&body, id.as_str(), &url).map_err(|why| Problem::new(Kind::Invalid, why))?;
     let generated = webhook.secret.clone();
-    let asked = AuditContext { change: body.describe_change(&url), ..requester.context_from_headers()? };
+    let asked = AuditContext { change: describe_change(&body, &url), ..requester.context_from_headers()? };
     let change = match body.headers {
         Some(headers) => WebhookChange::PutWithHeaders { webhook, rotate_secret: body.rotate_secret, headers },
         None => WebhookChange::Put { webhook, rotate_secret: body.rotate_secret },
@@ -119,7 +120,7 @@ pub async fn list_deliveries(
         };
         let mut found: Vec<_> = DeliveryState::ALL.into_iter().flat_map(newest).collect();
         found.sort_by_key(|delivery| Reverse(delivery.number));
-        let items = found.into_iter().take(limit).map(|d| WebhookDelivery::of(&render_delivery(d), now)).collect();
+        let items = found.into_iter().take(limit).map(|d| describe_delivery(&render_delivery(d), now)).collect();
         Ok(WebhookDeliveries { items })
     });
     read.await?.transpose()
@@ -149,5 +150,5 @@ pub async fn redeliver(
 
 fn read_webhook(api: &Api, id: &IdText, generated: Option<&Secret>) -> Result<Answer<WebhookView>, Problem> {
     let row = api.read_now(|kitchen, _| Ok(kitchen.webhooks().find(id.as_str())?.clone())).transpose()?;
-    Ok(row.map(|row| WebhookView::of(&row.webhook, row.counts, generated).with_endpoint(&row.endpoint)))
+    Ok(row.map(|row| build_webhook_view(&row.webhook, row.counts, generated, &row.endpoint)))
 }

@@ -10,7 +10,7 @@ use tokio::sync::Mutex;
 
 use brigade_replica::{Observed, RaftNode};
 
-use crate::http::views::event::EntryView;
+use crate::http::views::event::{EntryView, describe_entry};
 
 /// Number of log entries that the cache covers. This is enough to serve web pages that have just been loaded, and clients that have just
 /// switched over from another replica.
@@ -28,7 +28,7 @@ pub struct Line {
 
 impl Line {
     pub fn of(observed: &Observed) -> Self {
-        Self::new(EntryView::of(observed))
+        Self::new(describe_entry(observed))
     }
 
     pub fn new(entry: EntryView) -> Self {

@@ -1,17 +1,12 @@
 //! The controller cluster, as one replica sees it.
 
-use serde::Serialize;
-use utoipa::ToSchema;
-
 use brigade_replica::Space;
 
-pub use brigade_api::kitchen::cluster::{BrokerView, LogView, MemberView, ReadyView, TenureView, TransferView};
+pub use brigade_api::kitchen::cluster::{
+    BrokerView, ClusterView, LogView, MemberView, ReadyView, StorageView, TenureView, TransferView,
+};
 
-brigade_api::define_cluster_views!();
-
-impl From<Space> for StorageView {
-    fn from(space: Space) -> Self {
-        let Space { free_bytes, free_min_bytes } = space;
-        Self { low: space.is_low(), free_bytes, free_min_bytes }
-    }
+pub fn describe_storage(space: Space) -> StorageView {
+    let Space { free_bytes, free_min_bytes } = space;
+    StorageView { low: space.is_low(), free_bytes, free_min_bytes }
 }

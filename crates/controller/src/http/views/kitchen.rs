@@ -2,27 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
-use utoipa::ToSchema;
-
 use brigade_kitchen::limit::{Belt, Line, Mix, Workload, lower_bound, steady_rate_with_belts};
 use brigade_kitchen::status::Capacity;
 use brigade_kitchen::{HoldTarget, Kitchen, Millis, Recipe, RecipeId};
 
-use super::hold::HoldView;
+use super::hold::list_holds;
 use super::time::{rfc3339, until};
 use super::word;
-use super::words::{BottleneckWord, KitchenStateWord};
 use crate::http::state::ClusterInfo;
-use crate::leader::BackendProblem;
 
-pub use brigade_api::kitchen::status::{BackendView, CapacityView, EndedView, InChargeView, PromisesView, UpOf};
-
-brigade_api::define_kitchen_views!();
-
-// The shared definition can't derive `Copy`, because a client's keywords are owned strings.
-impl Copy for LimitView {}
-impl Copy for RateView {}
+pub use brigade_api::kitchen::status::{
+    BackendView, CapacityView, EndedView, InChargeView, KitchenView, LimitView, PromisesView, RateView, StatisticsView,
+    UpOf,
+};
 
 /// Inputs for computing `limit` and `rate`. They are copied while the kitchen is locked, so that the computation can run without holding
 /// the lock.
@@ -75,7 +67,7 @@ impl Backlog {
             pizzas_per_hour: per_hour(self.current_rate),
             limit_per_hour: per_hour(limit.milli_per_hour),
             efficiency_percent: (self.current_rate * 1_000 / limit.milli_per_hour) as f64 / 10.0,
-            bottleneck: limit.bottleneck.as_str(),
+            bottleneck: limit.bottleneck.as_str().to_owned(),
             one_more_gives_percent: limit.gain_permille as f64 / 10.0,
         })
     }
@@ -86,83 +78,79 @@ impl Backlog {
         let plain = lower_bound(&pizzas, self.line)?;
         let (lower_bound_ms, by) =
             self.workload.as_ref().filter(|_| !pizzas.is_empty()).map_or(plain, Workload::lower_bound);
-        Some(LimitView { queued_pizzas: pizzas.len(), lower_bound_ms, bounded_by: by.as_str() })
+        Some(LimitView { queued_pizzas: pizzas.len(), lower_bound_ms, bounded_by: by.as_str().to_owned() })
     }
 }
 
-impl KitchenView {
-    /// Builds the view without `limit` and `rate`, which `Backlog` computes, and without `backend_problem`.
-    pub fn of(info: &ClusterInfo, kitchen: &Kitchen, now: Millis) -> Self {
-        let (meta, status) = (kitchen.meta(), kitchen.status());
-        let up_of = |c: Capacity| UpOf { up: c.up, of: c.of };
-        let zones = meta.held_zones.iter().cloned().map(HoldTarget::Zone);
-        let mut pizzas = BTreeMap::new();
-        for pizza in kitchen.pizzas().filter(|pizza| !pizza.is_scheduled) {
-            *pizzas.entry(word(&pizza.state)).or_insert(0) += 1;
-        }
-        Self {
-            kitchen: info.kitchen.clone(),
-            title: info.site.title.as_ref().unwrap_or(&info.kitchen).clone(),
-            time_zone: info.site.time_zone.clone(),
-            day_starts_at: info.site.describe_day_start(kitchen),
-            demo_url: info.site.demo_url.clone(),
-            cluster_id: meta.cluster.id.map(String::from),
-            status: status.text(),
-            state: word(&status.state),
-            devices_silent: kitchen.are_devices_silent(),
-            capacity: CapacityView {
-                prep: up_of(status.prep),
-                bake: up_of(status.bake),
-                finish: up_of(status.finish),
-                inspect: up_of(status.inspect),
-            },
-            draining: meta.draining,
-            held_zones: meta.held_zones.iter().cloned().collect(),
-            stopping: kitchen.list_stopping_robots().map(ToString::to_string).collect(),
-            holds: zones.flat_map(|zone| HoldView::list(kitchen, &zone)).collect(),
-            in_charge: kitchen.in_charge().map(|c| InChargeView {
-                node: c.node,
-                epoch: c.epoch.0,
-                since_ms: until(now, c.since),
-            }),
-            open_orders: kitchen.active_orders().count(),
-            open_pizzas: meta.open_pizzas,
-            scheduled_orders: kitchen.scheduled_orders().count(),
-            pizzas,
-            limit: None,
-            rate: None,
-            open_incidents: kitchen.incidents().filter(|i| i.answer.is_none()).count(),
-            instructions_open: kitchen.outbox().count(),
-            feed_waiting: kitchen.feed().count(),
-            backend: meta.backend.known.then(|| BackendView {
-                lease_left_ms: meta.backend.lease_until.saturating_sub(now),
-                configuration: meta.backend.configuration.version,
-                configuration_refused: meta.backend.configuration.refused.clone(),
-                outcomes_dropped: meta.backend.dropped,
-            }),
-            backend_problem: None,
-            last_entry_at: rfc3339(meta.wall),
-        }
+/// Builds the view without `limit` and `rate`, which `Backlog` computes, and without `backend_problem`.
+pub fn describe_kitchen(info: &ClusterInfo, kitchen: &Kitchen, now: Millis) -> KitchenView {
+    let (meta, status) = (kitchen.meta(), kitchen.status());
+    let up_of = |c: Capacity| UpOf { up: c.up, of: c.of };
+    let zones = meta.held_zones.iter().cloned().map(HoldTarget::Zone);
+    let mut pizzas = BTreeMap::new();
+    for pizza in kitchen.pizzas().filter(|pizza| !pizza.is_scheduled) {
+        *pizzas.entry(word(&pizza.state)).or_insert(0) += 1;
+    }
+    KitchenView {
+        kitchen: info.kitchen.clone(),
+        title: info.site.title.as_ref().unwrap_or(&info.kitchen).clone(),
+        time_zone: info.site.time_zone.clone(),
+        day_starts_at: info.site.describe_day_start(kitchen),
+        demo_url: info.site.demo_url.clone(),
+        cluster_id: meta.cluster.id.map(String::from),
+        status: status.text(),
+        state: word(&status.state),
+        devices_silent: kitchen.are_devices_silent(),
+        capacity: CapacityView {
+            prep: up_of(status.prep),
+            bake: up_of(status.bake),
+            finish: up_of(status.finish),
+            inspect: up_of(status.inspect),
+        },
+        draining: meta.draining,
+        held_zones: meta.held_zones.iter().cloned().collect(),
+        stopping: kitchen.list_stopping_robots().map(ToString::to_string).collect(),
+        holds: zones.flat_map(|zone| list_holds(kitchen, &zone)).collect(),
+        in_charge: kitchen.in_charge().map(|c| InChargeView {
+            node: c.node,
+            epoch: c.epoch.0,
+            since_ms: until(now, c.since),
+        }),
+        open_orders: kitchen.active_orders().count(),
+        open_pizzas: meta.open_pizzas,
+        scheduled_orders: kitchen.scheduled_orders().count(),
+        pizzas,
+        limit: None,
+        rate: None,
+        open_incidents: kitchen.incidents().filter(|i| i.answer.is_none()).count(),
+        instructions_open: kitchen.outbox().count(),
+        feed_waiting: kitchen.feed().count(),
+        backend: meta.backend.known.then(|| BackendView {
+            lease_left_ms: meta.backend.lease_until.saturating_sub(now),
+            configuration: meta.backend.configuration.version,
+            configuration_refused: meta.backend.configuration.refused.clone(),
+            outcomes_dropped: meta.backend.dropped,
+        }),
+        backend_problem: None,
+        last_entry_at: rfc3339(meta.wall),
     }
 }
 
-impl StatisticsView {
-    pub fn of(kitchen: &Kitchen) -> Self {
-        let meta = kitchen.meta();
-        let [ready, cancelled, failed, returned] = kitchen.count_endings();
-        Self {
-            orders_open: kitchen.active_orders().count(),
-            orders_ended: EndedView { ready, cancelled, failed, returned },
-            promises: PromisesView { kept: meta.promises[0], broken: meta.promises[1] },
-            quotes: PromisesView { kept: meta.calibration.kept, broken: meta.calibration.missed },
-            pizzas_packed: meta.packed,
-            pizzas_discarded: meta.discarded,
-            pizzas_open: meta.open_pizzas,
-            incidents_raised: meta.incidents,
-            escalations: kitchen.escalations().count(),
-            steps_succeeded: kitchen.devices().map(|d| d.successes_total).sum(),
-            steps_failed: kitchen.devices().map(|d| d.failures_total).sum(),
-            feed_outcomes: meta.feed_last,
-        }
+pub fn describe_statistics(kitchen: &Kitchen) -> StatisticsView {
+    let meta = kitchen.meta();
+    let [ready, cancelled, failed, returned] = kitchen.count_endings();
+    StatisticsView {
+        orders_open: kitchen.active_orders().count(),
+        orders_ended: EndedView { ready, cancelled, failed, returned },
+        promises: PromisesView { kept: meta.promises[0], broken: meta.promises[1] },
+        quotes: PromisesView { kept: meta.calibration.kept, broken: meta.calibration.missed },
+        pizzas_packed: meta.packed,
+        pizzas_discarded: meta.discarded,
+        pizzas_open: meta.open_pizzas,
+        incidents_raised: meta.incidents,
+        escalations: kitchen.escalations().count(),
+        steps_succeeded: kitchen.devices().map(|d| d.successes_total).sum(),
+        steps_failed: kitchen.devices().map(|d| d.failures_total).sum(),
+        feed_outcomes: meta.feed_last,
     }
 }

@@ -1,18 +1,12 @@
 //! Lines of the kitchen's event log.
 
-use serde::Serialize;
-use utoipa::ToSchema;
-
 use brigade_protocol::exchange::LogLine;
 
 use super::time::rfc3339;
-use super::words::EventWord;
 
-brigade_api::define_log_views!();
+pub use brigade_api::kitchen::log::{LogPage, LogView};
 
-impl LogView {
-    pub fn of(line: LogLine) -> Self {
-        let LogLine { index, wall, event, order, device, text } = line;
-        Self { index, at: rfc3339(wall), event, order, device, text }
-    }
+pub fn describe_log_line(line: LogLine) -> LogView {
+    let LogLine { index, wall, event, order, device, text } = line;
+    LogView { index, at: rfc3339(wall), event, order, device, text }
 }

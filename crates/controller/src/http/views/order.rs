@@ -1,156 +1,121 @@
 //! API representation of orders.
 
-use serde::Serialize;
-use utoipa::ToSchema;
-
 use brigade_api::allergy::AllergyView;
-use brigade_kitchen::handover::Destination;
+use brigade_api::fields::Extensible::Known;
 use brigade_kitchen::order::DiscardedPizza;
 use brigade_kitchen::orders::allergies::JudgedItem;
 use brigade_kitchen::orders::changes::UNDO_MS;
-use brigade_kitchen::orders::doubts::Doubt;
 use brigade_kitchen::{ArchivedOrder, Item, Kitchen, Millis, Order, OrderStatus, Pizza};
-use brigade_web::ticket::ItemAllergens;
+use brigade_web::ticket::{ItemAllergens, LineView};
 
 use crate::forecasts::Forecast;
 use crate::names::{name_option, name_recipe, name_size};
 
-use super::pizza::PizzaView;
+use super::pizza::{PizzaView, describe_pizza};
 use super::time::{rfc3339, until};
 use super::word;
-use super::words::{ClassicStatusWord, DoubtWord, OrderStatusWord, PizzaStateWord, SourceWord, SpoiledWord};
 
-pub use brigade_web::ticket::LineView;
+pub use brigade_api::kitchen::order::{DiscardedView, OrderPage, OrderView};
 
-brigade_api::define_order_views! {
-    /// The guest's allergy. Omitted if the order names none.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub allergy: Option<AllergyView>,
-    /// The unknown and the avoided allergens of the items, in the same order.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub item_allergens: Vec<ItemAllergens>,
-    /// Notes by staff, oldest first.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub staff_notes: Vec<String>,
-    /// How the order reaches its guest. Omitted if it does not say.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub destination: Option<Destination>,
-    /// Name or number of the table.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub table: String,
-    /// The guest's phone number.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub phone: String,
-    /// The reasons why the order may not leave the kitchen. Omitted if it has none.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schema(value_type = Vec<DoubtWord>, required = false)]
-    pub doubts: Vec<&'static str>,
-    /// The guest's notes that a person must read before the hand-out. Send them back as `read_notes`.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schema(required = false)]
-    pub unread_notes: Vec<String>,
+/// Builds the view of an open order.
+pub fn describe_open_order(order: &Order, kitchen: &Kitchen, now: Millis) -> OrderView {
+    let pizzas = order.pizzas.iter().filter_map(|id| kitchen.pizza(*id));
+    let mut view = describe_order(order, pizzas.clone().map(|p| describe_pizza(p, now)).collect());
+    view.promised_in_ms = Some(-order.measure_lateness(now));
+    add_lines(view, order, pizzas, kitchen, now)
 }
 
-impl OrderView {
-    /// Builds the view of an open order.
-    pub fn open(order: &Order, kitchen: &Kitchen, now: Millis) -> Self {
-        let pizzas = order.pizzas.iter().filter_map(|id| kitchen.pizza(*id));
-        let mut view = Self::of(order, pizzas.clone().map(|p| PizzaView::of(p, now)).collect());
-        view.promised_in_ms = Some(-order.measure_lateness(now));
-        view.with_lines(order, pizzas, kitchen, now)
-    }
-
-    /// Adds the names of the items, the conflicts with the allergy and the doubts, for which the kitchen's recipes are needed.
-    pub(in crate::http) fn with_lines<'a>(
-        mut self,
-        order: &Order,
-        pizzas: impl Iterator<Item = &'a Pizza> + Clone,
-        kitchen: &Kitchen,
-        now: Millis,
-    ) -> Self {
-        self.doubts = kitchen.list_doubts(order, pizzas.clone(), now).iter().map(Doubt::as_str).collect();
-        self.unread_notes = kitchen.list_unread_notes(order).into_iter().cloned().collect();
-        let judged = kitchen.judge_items(order, pizzas);
-        let conflicts = judged.iter().flat_map(|own| &own.conflicts).cloned().collect();
-        self.item_allergens =
-            judged.iter().map(|own| ItemAllergens::new(own.statement.unknown.clone(), own.avoided.clone())).collect();
-        let describe = |(n, (item, JudgedItem { statement, .. })): (usize, (&Item, JudgedItem))| {
-            let line = LineView {
-                title: name_recipe(&item.recipe, kitchen),
-                side: n >= order.items.len(),
-                size: name_size(item, kitchen).unwrap_or_default(),
-                options: item.options.iter().map(|choice| name_option(item, &choice.id, kitchen)).collect(),
-                ..LineView::default()
-            };
-            line.with_allergens(statement)
+/// Adds the names of the items, the conflicts with the allergy and the doubts, for which the kitchen's recipes are needed.
+pub(in crate::http) fn add_lines<'a>(
+    mut view: OrderView,
+    order: &Order,
+    pizzas: impl Iterator<Item = &'a Pizza> + Clone,
+    kitchen: &Kitchen,
+    now: Millis,
+) -> OrderView {
+    view.doubts =
+        kitchen.list_doubts(order, pizzas.clone(), now).iter().map(|doubt| doubt.as_str().to_owned()).collect();
+    view.unread_notes = kitchen.list_unread_notes(order).into_iter().cloned().collect();
+    let judged = kitchen.judge_items(order, pizzas);
+    let conflicts = judged.iter().flat_map(|own| &own.conflicts).cloned().collect();
+    view.item_allergens =
+        judged.iter().map(|own| ItemAllergens::new(own.statement.unknown.clone(), own.avoided.clone())).collect();
+    let describe = |(n, (item, JudgedItem { statement, .. })): (usize, (&Item, JudgedItem))| {
+        let line = LineView {
+            title: name_recipe(&item.recipe, kitchen),
+            side: n >= order.items.len(),
+            size: name_size(item, kitchen).unwrap_or_default(),
+            options: item.options.iter().map(|choice| name_option(item, &choice.id, kitchen)).collect(),
+            ..LineView::default()
         };
-        self.lines = self.items.iter().zip(judged).enumerate().map(describe).collect();
-        self.allergy =
-            AllergyView::of(&order.allergy, conflicts).map(|view| view.with_items(&order.allergy, &self.items));
-        self
-    }
+        line.with_allergens(statement)
+    };
+    let items = order.list_items();
+    view.lines = items.iter().zip(judged).enumerate().map(describe).collect();
+    view.allergy = AllergyView::of(&order.allergy, conflicts).map(|own| Known(own.with_items(&order.allergy, &items)));
+    view
+}
 
-    /// Builds the view of an open order with its forecast.
-    pub(in crate::http) fn with_forecast(
-        order: &Order,
-        kitchen: &Kitchen,
-        now: Millis,
-        forecast: Option<Forecast>,
-    ) -> Self {
-        let walls = forecast.map(|times| times.to_wall(kitchen, now));
-        let (ready_at_p50, ready_at_p95) = walls.map(|(p50, p95)| (rfc3339(p50), rfc3339(p95))).unzip();
-        Self { ready_at_p50, ready_at_p95, ..Self::open(order, kitchen, now) }
-    }
+/// Builds the view of an open order with its forecast.
+pub(in crate::http) fn describe_with_forecast(
+    order: &Order,
+    kitchen: &Kitchen,
+    now: Millis,
+    forecast: Option<Forecast>,
+) -> OrderView {
+    let walls = forecast.map(|times| times.to_wall(kitchen, now));
+    let (ready_at_p50, ready_at_p95) = walls.map(|(p50, p95)| (rfc3339(p50), rfc3339(p95))).unzip();
+    OrderView { ready_at_p50, ready_at_p95, ..describe_open_order(order, kitchen, now) }
+}
 
-    /// Builds the view of a closed order from the archive.
-    pub fn archived(archived: &ArchivedOrder) -> Self {
-        let order = &archived.order;
-        // Use the closing time as `now`, so that the durations of a closed order stop growing.
-        let now = order.ended_at.unwrap_or(order.placed_at);
-        let mut view = Self::of(order, archived.pizzas.iter().map(|p| PizzaView::of(p, now)).collect());
-        view.took_ms = order.ended_at.map(|at| until(order.measure_age(at), 0));
-        view.late_ms = order.ended_at.map(|at| order.measure_lateness(at));
-        view
-    }
+/// Builds the view of a closed order from the archive.
+pub fn describe_archived_order(archived: &ArchivedOrder) -> OrderView {
+    let order = &archived.order;
+    // Use the closing time as `now`, so that the durations of a closed order stop growing.
+    let now = order.ended_at.unwrap_or(order.placed_at);
+    let mut view = describe_order(order, archived.pizzas.iter().map(|p| describe_pizza(p, now)).collect());
+    view.took_ms = order.ended_at.map(|at| until(order.measure_age(at), 0));
+    view.late_ms = order.ended_at.map(|at| order.measure_lateness(at));
+    view
+}
 
-    fn of(order: &Order, pizzas: Vec<PizzaView>) -> Self {
-        Self {
-            id: order.id.to_string(),
-            number: order.number,
-            status: order.status.as_str(),
-            classic_status: order.status.classic(),
-            source: word(&order.source),
-            priority: order.priority,
-            daily_number: Some(order.daily_number).filter(|number| *number > 0),
-            items: order.list_items(),
-            lines: Vec::new(),
-            allergy: None,
-            doubts: Vec::new(),
-            unread_notes: Vec::new(),
-            item_allergens: Vec::new(),
-            staff_notes: order.list_staff_notes(),
-            destination: order.handover.destination,
-            table: order.handover.table.clone(),
-            phone: order.handover.phone.clone(),
-            note: Some(order.note.clone()).filter(|note| !note.is_empty()),
-            placed_at: rfc3339(order.placed_wall),
-            promised_at: rfc3339(order.promised_wall()),
-            ready_at: order.ready_wall.map(rfc3339),
-            scheduled: order.is_scheduled,
-            undo_until: order.collected.filter(|_| !order.is_erased).map(|(_, wall)| rfc3339(wall + UNDO_MS)),
-            display_number: order.ticket.display_number.clone(),
-            guest_name: order.ticket.guest_name.clone(),
-            reference: order.ticket.reference.clone(),
-            promised_in_ms: None,
-            ended_at: ended_at(order),
-            ready_at_p50: None,
-            ready_at_p95: None,
-            took_ms: None,
-            late_ms: None,
-            reason: order.reason.as_deref().map(brigade_kitchen::render_text),
-            pizzas,
-            discarded: order.discarded.iter().map(|d| DiscardedView::of(d, order)).collect(),
-        }
+fn describe_order(order: &Order, pizzas: Vec<PizzaView>) -> OrderView {
+    OrderView {
+        id: order.id.to_string(),
+        number: Some(order.number),
+        status: order.status.as_str().to_owned(),
+        classic_status: order.status.classic().to_owned(),
+        source: Some(word(&order.source)),
+        priority: order.priority,
+        daily_number: Some(order.daily_number).filter(|number| *number > 0),
+        items: order.list_items().into_iter().map(Known).collect(),
+        lines: Vec::new(),
+        allergy: None,
+        doubts: Vec::new(),
+        unread_notes: Vec::new(),
+        item_allergens: Vec::new(),
+        staff_notes: order.list_staff_notes(),
+        destination: order.handover.destination.map(|to| to.as_str().to_owned()),
+        table: order.handover.table.clone(),
+        phone: order.handover.phone.clone(),
+        note: Some(order.note.clone()).filter(|note| !note.is_empty()),
+        placed_at: rfc3339(order.placed_wall),
+        promised_at: rfc3339(order.promised_wall()),
+        ready_at: order.ready_wall.map(rfc3339),
+        scheduled: order.is_scheduled,
+        undo_until: order.collected.filter(|_| !order.is_erased).map(|(_, wall)| rfc3339(wall + UNDO_MS)),
+        display_number: order.ticket.display_number.clone(),
+        guest_name: order.ticket.guest_name.clone(),
+        reference: order.ticket.reference.clone(),
+        promised_in_ms: None,
+        ended_at: ended_at(order),
+        ready_at_p50: None,
+        ready_at_p95: None,
+        took_ms: None,
+        late_ms: None,
+        reason: order.reason.as_deref().map(brigade_kitchen::render_text),
+        pizzas,
+        discarded: order.discarded.iter().map(|d| describe_discard(d, order)).collect(),
     }
 }
 
@@ -161,15 +126,13 @@ fn ended_at(order: &Order) -> Option<String> {
     Some(rfc3339(order.ended_wall.filter(|wall| *wall > order.placed_wall).unwrap_or(by_age)))
 }
 
-impl DiscardedView {
-    fn of(discarded: &DiscardedPizza, order: &Order) -> Self {
-        Self {
-            id: discarded.pizza.to_string(),
-            reason: word(&discarded.reason),
-            held_too_long: discarded.was_held_too_long(),
-            state: word(&discarded.state),
-            after_ms: until(discarded.at, order.placed_at),
-        }
+fn describe_discard(discarded: &DiscardedPizza, order: &Order) -> DiscardedView {
+    DiscardedView {
+        id: discarded.pizza.to_string(),
+        reason: word(&discarded.reason),
+        held_too_long: discarded.was_held_too_long(),
+        state: word(&discarded.state),
+        after_ms: until(discarded.at, order.placed_at),
     }
 }
 

@@ -1,4 +1,4 @@
-//! An order or a quote with its total price. The released types can't gain a field.
+//! An order or a quote with its total price.
 
 use serde::Serialize;
 use utoipa::ToSchema;

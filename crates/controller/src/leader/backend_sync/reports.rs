@@ -12,7 +12,7 @@ use brigade_protocol::health::KitchenHealth;
 use brigade_protocol::overview::Overview;
 
 use super::{overview, request};
-use crate::headline::Headline;
+use crate::headline::build_headline;
 use crate::leader::tenure::Shared;
 
 /// Minimum interval between computing reports. The kitchen's state stays locked while their time estimates are computed.
@@ -94,7 +94,7 @@ impl Reports {
 fn compute_report(shared: &Shared) -> (Report, Option<PastDays>) {
     let (now, replica) = (shared.node.now(), shared.replica_facts.lock().clone());
     shared.node.with_kitchen(|kitchen| {
-        let headline = Headline::of(kitchen, now, replica.clone(), &shared.forecasts, &shared.options.site);
+        let headline = build_headline(kitchen, now, replica.clone(), &shared.forecasts, &shared.options.site);
         let overview = Some(overview::describe_kitchen(kitchen, headline));
         let report = Report { overview, ..request::report_with_forecasts(kitchen, now, &shared.forecasts) };
         (request::admit_standstill(report, kitchen, &replica), request::list_past_days(kitchen))
