@@ -64,7 +64,8 @@ impl Cell {
 
     fn parse_with_defaults(text: &str, defaults: Table) -> Result<Self, Error> {
         let (defaults, describe) = (defaults.to_string(), |error| brigade_line_file::Error::of_toml(text, error));
-        let mut table = DeTable::parse(text).map_err(describe)?;
+        let mut table =
+            brigade_api::toml_file::parse(text).map_err(|error| brigade_line_file::Error::of_syntax(text, &error))?;
         for (key, value) in DeTable::parse(&defaults).expect("it was written as TOML").into_inner() {
             table.get_mut().entry(key).or_insert(value);
         }

@@ -18,6 +18,7 @@ pub mod menu_reading;
 mod message;
 pub mod orders;
 mod timestamp;
+pub mod toml_file;
 mod wall;
 pub mod webhook;
 pub mod wording;

@@ -7,6 +7,7 @@ use serde::Deserialize;
 use toml::Spanned;
 use toml::de::DeTable;
 
+use brigade_api::toml_file;
 use brigade_protocol::signature::PublicKey;
 use brigade_protocol::{Action, Conveyor, DeviceId, DeviceKind, HEARTBEAT_MS, Id, Lane, Millis, ProgramId};
 
@@ -106,6 +107,8 @@ fn lanes_default() -> Vec<Lane> {
 
 /// Maximum length of an error message, in characters.
 const ERROR_CHARS_MAX: usize = 1_000;
+/// Maximum length of the line that an error quotes, in characters.
+const QUOTE_CHARS_MAX: usize = 200;
 
 /// An error that occurs while loading or starting a line.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -142,7 +145,7 @@ impl Line {
 
     /// Parses and checks the text of a line file.
     pub fn parse(text: &str) -> Result<Self, Error> {
-        Self::from_table(text, DeTable::parse(text).map_err(|error| Error::of_toml(text, error))?)
+        Self::from_table(text, toml_file::parse(text).map_err(|error| Error::of_syntax(text, &error))?)
     }
 
     /// Reads a table that has been parsed from `text`, and perhaps edited. An error shows the line in `text`.
@@ -232,21 +235,37 @@ impl DeviceLine {
 }
 
 impl Error {
-    /// Converts an error in the file with this text. The message never reveals a key.
-    pub fn of_toml(text: &str, mut error: toml::de::Error) -> Self {
-        error.set_input(Some(text));
-        let whole = error.to_string().replace(error.message(), &brigade_web::wording::reword_error(error.message()));
-        // Truncate the message, because it quotes the invalid part of the file, which can be very long.
-        let mut why: String = whole.trim().chars().take(ERROR_CHARS_MAX).collect();
-        let line = text.bytes().take(error.span().map_or(0, |span| span.start)).filter(|byte| *byte == b'\n').count();
-        if text.lines().nth(line).is_some_and(|line| line.replace([' ', '\t'], "").contains("key=")) {
-            why = format!("line {} is not shown, because it contains a key. Keys must be in double quotes", line + 1);
+    /// Converts an error in the syntax of the file with this text.
+    pub fn of_syntax(text: &str, error: &toml_file::Error) -> Self {
+        Self::Form { why: describe_error(text, error) }
+    }
+
+    /// Converts an error about a key or a value in the file with this text. The message never reveals a device's key.
+    pub fn of_toml(text: &str, error: toml::de::Error) -> Self {
+        let mut located = toml_file::Error::of_value(text, &error);
+        if find_public_line(text, located.line).is_none() {
+            located.why = "invalid value".to_owned();
         }
+        let why = describe_error(text, &located);
         match brigade_types::error_text::find_unknown_field(error.message()) {
             Some(key) => Error::UnknownKey { key: key.to_owned(), why },
             None => Error::Form { why },
         }
     }
+}
+
+fn describe_error(text: &str, error: &toml_file::Error) -> String {
+    let toml_file::Error { line, column, why } = error;
+    match find_public_line(text, *line) {
+        Some(quoted) => format!("line {line}, column {column} (`{quoted:.QUOTE_CHARS_MAX$}`): {why:.ERROR_CHARS_MAX$}"),
+        None => format!("{error}. The line is not shown, because it contains a key. Keys must be in double quotes"),
+    }
+}
+
+/// Returns the line with this number, unless it contains a device's key.
+fn find_public_line(text: &str, number: usize) -> Option<&str> {
+    let line = text.lines().nth(number - 1).unwrap_or_default().trim_ascii();
+    (!line.replace(|c: char| !c.is_ascii_graphic(), "").contains("key=")).then_some(line)
 }
 
 #[cfg(test)]
@@ -286,6 +305,14 @@ mod tests {
         {
             let error = Line::parse(&FILE.replace(from, to)).unwrap_err();
             assert!(matches!(&error, Error::UnknownKey { key: named, .. } if named == key), "{error}");
+        }
+    }
+
+    #[test]
+    fn invisible_character_is_named_and_key_stays_hidden() {
+        for line in ["key =\u{a0}\"hunter2\"", "key\u{a0}= \"hunter2\""] {
+            let error = Line::parse(&format!("{FILE}\n{line}")).unwrap_err().to_string();
+            assert!(error.contains("U+00A0") && !error.contains("hunter2"), "{error}");
         }
     }
 

@@ -75,7 +75,7 @@ impl Menu {
     fn parse(text: &str) -> Result<Self> {
         let file: Value = match text.trim_start().starts_with('{') {
             true => brigade_api::json::parse(text.as_bytes()).context(FORMAT)?,
-            false => toml::from_str(text).context(FORMAT)?,
+            false => brigade_api::toml_file::parse_untyped(text).context(FORMAT)?,
         };
         reject_stray_recipes(&file)?;
         let recipes = file.pointer("/menu/recipes").or(file.get("items")).and_then(Value::as_array).context(FORMAT)?;

@@ -30,7 +30,7 @@ pub mod ticket;
 pub mod timestamp;
 pub mod webhook;
 
-pub use brigade_api::{FieldError, Items, Message, parse_rfc3339, rfc3339, wording};
+pub use brigade_api::{FieldError, Items, Message, parse_rfc3339, rfc3339};
 pub use describe::{Conventions, Header, Shape, complete, complete_with, stream_message};
 pub use extract::{Fault, bearer, last_event_id, page_limit, parse_json};
 pub use host::is_allowed_host;

@@ -47,6 +47,8 @@ fn mistake_is_named_with_its_line_and_a_suggestion() {
         ),
         ("backend --check --config", b"\n\n# caf\xe9", "line 3 is not valid UTF-8"),
         ("backend --check --config", "ca =\u{a0}'x'".as_bytes(), "invisible character, U+00A0"),
+        ("robot --file", "[[device]]\nkind =\u{a0}\"oven\"".as_bytes(), "invisible character, U+00A0"),
+        ("simulate --at-once 4 --menu", "[[menu.recipes]]\nid =\u{a0}'a'".as_bytes(), "invisible character, U+00A0"),
         ("backend --check --config", b"ca = '/no/such/file'", "/no/such/file"),
         ("controller --check --config", node.as_bytes(), "data_dir begins with ~"),
         ("robot --file", b"[[device]]\nexec = 'true'\n\n\n\n\n\n\n\n\nknid = 'oven'", "line 11"),

@@ -2,14 +2,17 @@
 
 use std::path::Path;
 
-use toml::de::{DeTable, DeValue};
+use toml::de::DeValue;
 use toml::{Table, Value};
+
+use brigade_api::toml_file;
 
 use super::error::{self, Error};
 
 /// Parses a file. Dates and times become texts, so that they need no quotes.
 pub fn parse_table(path: &Path, text: &str) -> Result<Table, Error> {
-    let mut table: Table = toml::from_str(text).map_err(|why| error::syntax(path, text, &why))?;
+    let mut table: Table =
+        toml_file::parse_untyped(text).map_err(|error| Error::Syntax { path: path.to_owned(), error })?;
     table.iter_mut().for_each(|(_, value)| quote_times(value));
     Ok(table)
 }
@@ -34,7 +37,7 @@ fn quote_times(value: &mut Value) {
 }
 
 fn find_line(text: &str, keys: &[String]) -> Option<usize> {
-    let root = DeValue::Table(DeTable::parse(text).ok()?.into_inner());
+    let root = DeValue::Table(toml_file::parse(text).ok()?.into_inner());
     let (first, rest) = keys.split_first()?;
     let value = rest.iter().try_fold(root.get(first.as_str())?, |parent, key| {
         parent.get_ref().get(key.as_str()).or_else(|| parent.get_ref().get(key.parse::<usize>().ok()?))

@@ -1,11 +1,12 @@
 //! Configuration errors. Each message is one line that names the file or the key, and says how to correct it.
 //!
-//! `syntax` and `form` convert parser errors. This module reads no files.
+//! `form` converts figment's errors. This module reads no files.
 
 use std::path::{Path, PathBuf};
 
 use figment::error::Kind;
 
+use brigade_api::toml_file;
 use brigade_api::wording::{name_type, name_value, suggest};
 use brigade_kitchen::NodeId;
 
@@ -22,16 +23,8 @@ pub enum Error {
     )]
     File { path: PathBuf, source: std::io::Error },
     /// The file is not valid TOML.
-    #[error("{path}, line {line}, column {column}: {why}. The file must be valid TOML")]
-    Syntax {
-        path: PathBuf,
-        /// Line number, starting at 1.
-        line: usize,
-        /// Column number, starting at 1.
-        column: usize,
-        /// The parser's message.
-        why: String,
-    },
+    #[error("{path}, {error}. The file must be valid TOML")]
+    Syntax { path: PathBuf, error: toml_file::Error },
     /// A key is unknown or missing, or its value has the wrong type.
     #[error("{place}: {why}")]
     Form {
@@ -68,23 +61,6 @@ pub enum Error {
     /// A value is invalid, or contradicts another value.
     #[error("{0}")]
     Value(String),
-}
-
-/// Converts a syntax error in a TOML file.
-pub fn syntax(path: &Path, text: &str, error: &toml::de::Error) -> Error {
-    let before = &text[..error.span().map_or(0, |span| span.start.min(text.len()))];
-    let line = before.matches('\n').count() + 1;
-    let column = before.chars().rev().take_while(|c| *c != '\n').count() + 1;
-    let why = error.message().lines().collect::<Vec<_>>().join(" ");
-    // If a number is out of range, the parser includes it in the error message. Hide it, because it may be an unquoted secret.
-    let why = if brigade_types::error_text::quotes_integer(&why) {
-        "the number is too large: if it is meant as a string, put it in double quotes".to_owned()
-    } else if let Some(c) = text[before.len()..].chars().next().filter(is_invisible) {
-        format!("there is an invisible character, U+{:04X}: remove it", u32::from(c))
-    } else {
-        why
-    };
-    Error::Syntax { path: path.to_owned(), line, column, why }
 }
 
 /// Converts a deserialization error: an unknown key, a missing key or a type mismatch.
@@ -131,11 +107,6 @@ pub fn form(path: &Path, error: &figment::Error) -> Error {
         _ => path.display().to_string(),
     };
     Error::Form { place, why }
-}
-
-/// Returns true for a no-break space or an invisible mark, which text from a web page often has.
-fn is_invisible(c: &char) -> bool {
-    !c.is_ascii() && (c.is_whitespace() || brigade_kitchen::text::is_control(*c))
 }
 
 fn is_secret(key: &str) -> bool {

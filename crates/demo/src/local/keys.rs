@@ -52,7 +52,7 @@ fn add_user(passwords: &mut Passwords, user: &str) -> String {
 }
 
 fn read_line(path: &Path) -> Result<Table> {
-    let mut line: Table = toml::from_str(&Line::read_text(path)?)?;
+    let mut line: Table = brigade_api::toml_file::parse_untyped(&Line::read_text(path)?)?;
     // Remove the CA path. Local brokers don't use TLS, and a relative path would no longer be valid in the copied file.
     line.remove("ca");
     Ok(line)

@@ -14,7 +14,7 @@ const TOKEN_DIGITS: usize = 64;
 /// Returns the configuration with secrets redacted. Comments are removed, because they may also contain secrets. Fails if the text is not
 /// valid TOML.
 pub fn configuration(text: &str) -> Result<String, String> {
-    let mut table: Table = toml::from_str(text).map_err(|error| error.message().to_owned())?;
+    let mut table: Table = brigade_api::toml_file::parse_untyped(text).map_err(|error| error.to_string())?;
     redact_table(&mut table, &[]);
     toml::to_string(&table).map_err(|error| error.to_string())
 }
