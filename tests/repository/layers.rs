@@ -22,6 +22,7 @@ const LIBRARIES: &[(&str, &[&str])] = &[
     ("ring", &["crates/backend", "crates/protocol"]),
     ("rstar", &["crates/backend"]),
     ("rcgen", &["crates/net"]),
+    ("time", &["crates/net"]),
     ("hyper", &["crates/web", "tools/bench"]),
     ("calamine", &["crates/menu", "tools/simulation"]),
     ("rust_xlsxwriter", &["crates/menu"]),

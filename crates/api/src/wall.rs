@@ -1,24 +1,18 @@
 //! Converts wall-clock times to and from RFC 3339 text.
 
-use std::num::NonZeroU8;
-
-use time::format_description::well_known::Iso8601;
-use time::format_description::well_known::iso8601::{Config, EncodedConfig, TimePrecision};
-use time::{Duration, OffsetDateTime};
+use jiff::SignedDuration;
+use jiff::civil::date;
 
 use crate::{WrittenTime, resolve_local};
-
-/// Time format with exactly three fractional digits (milliseconds).
-const MILLISECONDS: EncodedConfig =
-    Config::DEFAULT.set_time_precision(TimePrecision::Second { decimal_digits: NonZeroU8::new(3) }).encode();
 
 /// The last millisecond of the year 9999.
 const WALL_MS_MAX: u64 = 253_402_300_799_999;
 
 /// Formats milliseconds since 1970, for example as `2026-07-28T12:34:56.789Z`.
 pub fn rfc3339(wall_ms: u64) -> String {
-    let time = OffsetDateTime::UNIX_EPOCH + Duration::milliseconds(wall_ms.min(WALL_MS_MAX) as i64);
-    time.format(&Iso8601::<MILLISECONDS>).expect("every time in UTC before the year 10000 can be formatted")
+    // A `jiff::Timestamp` ends a day before `WALL_MS_MAX`.
+    let time = date(1970, 1, 1).at(0, 0, 0, 0) + SignedDuration::from_millis(wall_ms.min(WALL_MS_MAX) as i64);
+    format!("{time:.3}Z")
 }
 
 /// Parses a time with a UTC offset, or a date as midnight UTC, into milliseconds since 1970. Returns None for years before 1970.
@@ -40,6 +34,7 @@ mod tests {
         assert_eq!(rfc3339(951_782_400_000), "2000-02-29T00:00:00.000Z");
         assert_eq!(rfc3339(1_785_242_096_789), "2026-07-28T12:34:56.789Z");
         assert_eq!(rfc3339(4_107_542_400_000), "2100-03-01T00:00:00.000Z");
+        assert_eq!(rfc3339(u64::MAX), "9999-12-31T23:59:59.999Z");
     }
 
     #[test]

@@ -11,6 +11,7 @@ use jiff::civil::Time;
 use jiff::tz::TimeZone;
 use serde::Deserialize;
 
+use brigade_api::Timestamp;
 use brigade_kitchen::Recipe;
 use brigade_simulate::order_file::decode_text;
 use brigade_simulate::plan::Arrival;
@@ -60,7 +61,7 @@ impl Order {
     }
 
     fn parse_time(&self, text: &str) -> Result<u64> {
-        wall_ms(text).ok_or_else(|| anyhow!("order {}: {text:?} is not a valid UTC timestamp", self.id))
+        parse_instant(text).ok_or_else(|| anyhow!("order {}: {text:?} is not a valid UTC timestamp", self.id))
     }
 }
 
@@ -121,27 +122,9 @@ fn arrivals(orders: Vec<Order>, menu: &[Recipe]) -> Result<Vec<Arrival>> {
     Ok(arrivals)
 }
 
-/// Parses a time in the API's format, `2026-07-28T12:34:56.789Z`, into milliseconds since 1970.
-fn wall_ms(text: &str) -> Option<u64> {
-    let (date, time) = text.strip_suffix('Z')?.split_once('T')?;
-    let numbers = |text: &str, by: char| text.split(by).map(|n| n.parse::<u64>().ok()).collect::<Option<Vec<_>>>();
-    let (time, fraction) = time.split_once('.').unwrap_or((time, "0"));
-    let ([year, month, day], [hours, minutes, seconds]) =
-        (<[u64; 3]>::try_from(numbers(date, '-')?).ok()?, <[u64; 3]>::try_from(numbers(time, ':')?).ok()?);
-    let in_range = (1970..=9999).contains(&year) && (1..=12).contains(&month) && (1..=31).contains(&day);
-    if !in_range || hours > 23 || minutes > 59 || seconds > 60 {
-        return None;
-    }
-    let ms = format!("{fraction:0<3}").get(..3)?.parse::<u64>().ok()?;
-    Some(days(year, month, day) * 86_400_000 + (hours * 3_600 + minutes * 60 + seconds) * 1_000 + ms)
-}
-
-/// Returns the number of days since 1970-01-01. Source: Howard Hinnant, "chrono-compatible low-level date algorithms", days_from_civil.
-fn days(year: u64, month: u64, day: u64) -> u64 {
-    let year = if month <= 2 { year - 1 } else { year };
-    let (era, year_of_era) = (year / 400, year % 400);
-    let day_of_year = (153 * ((month + 9) % 12) + 2) / 5 + day - 1;
-    era * 146_097 + year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year - 719_468
+/// Parses a time with a zone, such as `2026-07-28T12:34:56.789Z`, into milliseconds since 1970.
+fn parse_instant(text: &str) -> Option<u64> {
+    Timestamp::try_from(text.to_owned()).ok().map(|time| time.0)
 }
 
 #[cfg(test)]
@@ -150,12 +133,12 @@ mod tests {
     use brigade_kitchen::recipe::built_in_menu;
 
     #[test]
-    fn wall_ms_accepts_only_valid_utc_timestamps() {
-        assert_eq!(wall_ms("1970-01-01T00:00:00.000Z"), Some(0));
-        assert_eq!(wall_ms("2000-02-29T00:00:00Z"), Some(951_782_400_000));
-        assert_eq!(wall_ms("2026-07-28T12:34:56.789Z"), Some(1_785_242_096_789));
+    fn parse_instant_accepts_only_valid_times_with_a_zone() {
+        assert_eq!(parse_instant("1970-01-01T00:00:00.000Z"), Some(0));
+        assert_eq!(parse_instant("2000-02-29T00:00:00Z"), Some(951_782_400_000));
+        assert_eq!(parse_instant("2026-07-28T12:34:56.789Z"), Some(1_785_242_096_789));
         for text in ["", "2026-07-28", "2026-07-28T12:34:56.789", "2026-13-28T12:34:56Z", "2026-07-28T24:00:00Z"] {
-            assert_eq!(wall_ms(text), None, "{text}");
+            assert_eq!(parse_instant(text), None, "{text}");
         }
     }
 

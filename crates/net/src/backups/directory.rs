@@ -6,7 +6,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
-use time::{Date, Month, OffsetDateTime};
+use jiff::Timestamp;
+use jiff::civil::DateTime;
+use jiff::tz::Offset;
 
 use super::Source;
 use crate::backup_copies::Copies;
@@ -15,6 +17,7 @@ use crate::backup_copies::Copies;
 pub(super) const UNFINISHED: &str = "part";
 /// Follows the time in the name of a backup that was not due by the interval.
 pub(super) const CHANGE: &str = "-change";
+const TIME_FORMAT: &str = "%Y%m%dT%H%M%SZ";
 /// The length of a time such as `20260728T123456Z`.
 const TIME_LENGTH: usize = 16;
 
@@ -86,21 +89,15 @@ fn parse_name(copies: &Copies, name: &str) -> Option<Occasion> {
 
 /// Reads the time at the start of a text, such as `20260728T123456Z`. Returns seconds since 1970.
 pub fn parse_time(text: &str) -> Option<u64> {
-    let (day, time) = text.get(..TIME_LENGTH)?.strip_suffix('Z')?.split_once('T')?;
-    let [day, time]: [u32; 2] = [day.parse().ok()?, time.parse().ok()?];
-    let month = Month::try_from((day / 100 % 100) as u8).ok()?;
-    let date = Date::from_calendar_date((day / 10_000) as i32, month, (day % 100) as u8).ok()?;
-    let time = date.with_hms((time / 10_000) as u8, (time / 100 % 100) as u8, (time % 100) as u8).ok()?;
-    time.assume_utc().unix_timestamp().try_into().ok()
+    let time = DateTime::strptime(TIME_FORMAT, text.get(..TIME_LENGTH)?).ok()?;
+    Offset::UTC.to_timestamp(time).ok()?.as_second().try_into().ok()
 }
 
 /// The names sort by time, as in `main-street-node2-20260728T123456Z.backup`.
 pub(super) fn locate_backup(copies: &Copies, wall: u64, label: &str) -> PathBuf {
-    let time = OffsetDateTime::from_unix_timestamp((wall / 1_000) as i64).unwrap_or(OffsetDateTime::UNIX_EPOCH);
-    let day = format!("{:04}{:02}{:02}", time.year(), u8::from(time.month()), time.day());
-    let (hour, minute, second) = time.to_hms();
+    let time = Timestamp::from_second((wall / 1_000) as i64).unwrap_or(Timestamp::UNIX_EPOCH).strftime(TIME_FORMAT);
     let [prefix, suffix] = copies.affixes();
-    copies.dir().join(format!("{prefix}{day}T{hour:02}{minute:02}{second:02}Z{label}{suffix}"))
+    copies.dir().join(format!("{prefix}{time}{label}{suffix}"))
 }
 
 /// Times in the future are ignored, because either they or `wall` are wrong.

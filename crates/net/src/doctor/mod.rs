@@ -76,7 +76,7 @@ pub fn report_findings(findings: &[Finding]) -> ExitCode {
 
 pub fn check_clock() -> Finding {
     if !is_clock_plausible() {
-        let text = format!("it shows {}, so records get wrong times", time::OffsetDateTime::now_utc().date());
+        let text = format!("it shows {}, so records get wrong times", jiff::Timestamp::now().strftime("%F"));
         return Finding::fault("clock", text, "timedatectl set-ntp true, and replace the clock's battery");
     }
     let asked = Command::new("timedatectl").args(["show", "--property=NTPSynchronized", "--value"]).output();

@@ -10,7 +10,7 @@ use brigade_simulate::plan::Arrival;
 use brigade_simulate::{LinePlan, time_of_day};
 
 use super::super::Args;
-use super::{Calendar, Day, Order, arrivals, wall_ms};
+use super::{Calendar, Day, Order, arrivals, parse_instant};
 
 /// Lead time for orders that were placed before the day being replayed. In the simulation, each such order arrives this long before it is
 /// due.
@@ -77,7 +77,7 @@ impl Recording {
             Some(day) => self.days.get(&day).into_iter().flatten().map(|order| self.move_to_day(order, day)).collect(),
             None => self.days.values().flatten().cloned().collect(),
         };
-        let first = orders.iter().filter_map(|order| wall_ms(&order.placed_at)).min();
+        let first = orders.iter().filter_map(|order| parse_instant(&order.placed_at)).min();
         let start_ms = first.map(|wall| self.calendar.find_time_of_day(wall));
         let mut name = format!("{} orders from a real kitchen", orders.len());
         if let Some((day, start)) = day.zip(start_ms) {
@@ -90,8 +90,9 @@ impl Recording {
     /// Delays the simulated arrival of an order that was placed before `day`, so that it arrives at most `NOTICE_MS` before it is due.
     /// Otherwise, the run would begin days too early.
     fn move_to_day(&self, order: &Order, day: Date) -> Order {
-        let early = wall_ms(&order.placed_at).filter(|placed| self.calendar.find_day(*placed) < day);
-        let moved = early.zip(wall_ms(order.find_due_time())).map(|(at, due)| due.saturating_sub(NOTICE_MS).max(at));
+        let early = parse_instant(&order.placed_at).filter(|placed| self.calendar.find_day(*placed) < day);
+        let moved =
+            early.zip(parse_instant(order.find_due_time())).map(|(at, due)| due.saturating_sub(NOTICE_MS).max(at));
         Order { placed_at: moved.map_or(order.placed_at.clone(), brigade_web::rfc3339), ..order.clone() }
     }
 }

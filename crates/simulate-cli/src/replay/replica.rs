@@ -15,7 +15,7 @@ use brigade_simulate::LinePlan;
 use super::super::Args;
 use super::super::menu::Menu;
 use super::devices::Devices;
-use super::{Calendar, Day, Order, Page, Recording, parse_zone, wall_ms};
+use super::{Calendar, Day, Order, Page, Recording, parse_instant, parse_zone};
 
 /// Number of days before the requested day whose orders are also read. These earlier days are needed because the "What if" page lists them,
 /// and because scheduled orders may have been placed in advance.
@@ -60,7 +60,7 @@ pub async fn read(base: &str, named: Option<Menu>, args: &Args) -> Result<(Menu,
         Some(Day::Busiest) | None => args.serve.map(|_| calendar.today()),
     };
     let is_too_old = |order: &Order| {
-        let placed = wall_ms(&order.placed_at).map(|wall| calendar.find_day(wall));
+        let placed = parse_instant(&order.placed_at).map(|wall| calendar.find_day(wall));
         wanted.zip(placed).is_some_and(|(wanted, placed)| wanted.duration_since(placed).as_hours() > DAYS_BACK * 24)
     };
     let orders = replica.read_orders(is_too_old).await?;

@@ -4,7 +4,12 @@
 //! Records are kept for years, so any change to their columns needs a new `FORMAT`. Fields never contain line breaks, so any tool
 //! that reads text line by line can verify the records.
 
+use jiff::SignedDuration;
+use jiff::civil::date;
 use sha2::{Digest, Sha256};
+
+/// The calendar repeats itself after 400 years.
+const CALENDAR_CYCLE_MS: u64 = 146_097 * 86_400_000;
 
 /// Returns the complete line: the fields, the hash of the previous record, and the hash of this line.
 pub fn seal(fields: &[String], previous: &str) -> String {
@@ -77,26 +82,13 @@ pub fn hash_of(line: &str) -> Option<&str> {
     line.rsplit_once(',').map(|(_, hash)| hash)
 }
 
-/// Formats a timestamp (milliseconds since 1970) in the form `2026-07-28T12:34:56.789Z`. The `web` crate has its own copy of this function
+/// Formats a timestamp (milliseconds since 1970) in the form `2026-07-28T12:34:56.789Z`. The `api` crate has its own copy of this function
 /// for API responses, so that the two formats can change independently.
 pub fn rfc3339(wall_ms: u64) -> String {
-    let (days, ms) = (wall_ms / 86_400_000, wall_ms % 86_400_000);
-    let (year, month, day) = date(days);
-    let (hours, minutes, seconds) = (ms / 3_600_000, ms / 60_000 % 60, ms / 1_000 % 60);
-    format!("{year:04}-{month:02}-{day:02}T{hours:02}:{minutes:02}:{seconds:02}.{:03}Z", ms % 1_000)
-}
-
-/// Converts days since 1970-01-01 to year, month and day. Source: `civil_from_days` in Howard Hinnant's "chrono-compatible
-/// low-level date algorithms".
-fn date(days: u64) -> (u64, u64, u64) {
-    let shifted = days.saturating_add(719_468);
-    let (era, day_of_era) = (shifted / 146_097, shifted % 146_097);
-    let year_of_era = (day_of_era - day_of_era / 1_460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-    let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-    let month = (5 * day_of_year + 2) / 153;
-    let day = day_of_year - (153 * month + 2) / 5 + 1;
-    let (month, carry) = if month < 10 { (month + 3, 0) } else { (month - 9, 1) };
-    (year_of_era + era * 400 + carry, month, day)
+    // jiff ends with the year 9999, but a record must take any time.
+    let years = 400 * (wall_ms / CALENDAR_CYCLE_MS);
+    let time = date(1970, 1, 1).at(0, 0, 0, 0) + SignedDuration::from_millis((wall_ms % CALENDAR_CYCLE_MS) as i64);
+    format!("{}{}", years + time.year() as u64, time.strftime("-%m-%dT%H:%M:%S%.3fZ"))
 }
 
 /// Formats milliseconds as seconds with one decimal place, for example `210.4`.
@@ -128,6 +120,12 @@ mod tests {
         for bad in ["a\"b", "\"open", "\"a\"b,c"] {
             assert_eq!(fields(bad), None, "{bad}");
         }
+    }
+
+    #[test]
+    fn time_after_the_year_9999_is_not_cut_off() {
+        assert_eq!(rfc3339(253_402_300_800_000), "10000-01-01T00:00:00.000Z");
+        assert_eq!(rfc3339(u64::MAX), "584556019-04-03T14:25:51.615Z");
     }
 
     #[test]
