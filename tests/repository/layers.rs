@@ -24,6 +24,7 @@ const LIBRARIES: &[(&str, &[&str])] = &[
     ("rcgen", &["crates/net"]),
     ("time", &["crates/net"]),
     ("hyper", &["crates/web", "tools/bench"]),
+    ("rust-embed", &["crates/web"]),
     ("calamine", &["crates/menu", "tools/simulation"]),
     ("rust_xlsxwriter", &["crates/menu"]),
     ("plotters", &["tools/bench"]),

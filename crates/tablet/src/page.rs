@@ -18,7 +18,7 @@ use serde::Deserialize;
 
 use brigade_net::{clock, secret};
 use brigade_protocol::{Attempt, Id, Verdict};
-use brigade_web::page::{DESIGN, File, route_files};
+use brigade_web::page::{TABLET, route_files};
 use brigade_web::{bearer, parse_json, problems};
 
 use super::desk::{PersonAnswer, Refused, Shared};
@@ -43,12 +43,6 @@ problems! {
     /// The JSON does not have the expected structure.
     Invalid = 422 "invalid" "Invalid request",
 }
-
-const FILES: &[File] = &[
-    File { path: "/", text: include_str!("../../../assets/human/human.html") },
-    File { path: "/human.css", text: include_str!("../../../assets/human/human.css") },
-    File { path: "/human.js", text: include_str!("../../../assets/human/human.js") },
-];
 
 /// Access rules for the page.
 #[derive(Clone, Debug, Default)]
@@ -81,7 +75,7 @@ pub fn router(tablet: Tablet) -> Router {
         .route("/desk/word", post(word))
         .route("/desk/hands", post(hands))
         .layer(middleware::from_fn_with_state(tablet.clone(), with_token));
-    desk.merge(route_files(&[DESIGN, FILES], |_| String::new()))
+    desk.merge(route_files(Some(TABLET), |_| String::new()))
         .fallback(async || Problem::new(Kind::UnknownRoute, "this path does not exist: the page is at /"))
         .layer(axum::extract::DefaultBodyLimit::max(BODY_MAX))
         .layer(middleware::from_fn_with_state(tablet.clone(), check_origin))

@@ -9,7 +9,6 @@
 
 pub mod access;
 mod answer;
-mod assets;
 mod extract;
 mod middleware;
 mod paths;

@@ -22,7 +22,7 @@ use futures::StreamExt;
 use serde_json::Value;
 use tokio::net::TcpListener;
 
-use brigade_web::page::{DESIGN, File, route_files};
+use brigade_web::page::{PLANNER, route_files};
 use brigade_web::{Limits, is_allowed_host};
 
 use super::{Args, Scenario};
@@ -31,16 +31,6 @@ use request::WhatIf;
 
 /// Maximum size of a request body, in bytes. A valid body is about 200 bytes.
 const BODY_MAX: usize = 2_048;
-
-const FILES: &[File] = &[
-    File { path: "/", text: include_str!("../../../../assets/planner/index.html") },
-    File { path: "/planner.css", text: include_str!("../../../../assets/planner/planner.css") },
-    File { path: "/main.js", text: include_str!("../../../../assets/planner/main.js") },
-    File { path: "/dom.js", text: include_str!("../../../../assets/planner/dom.js") },
-    File { path: "/form.js", text: include_str!("../../../../assets/planner/form.js") },
-    File { path: "/result.js", text: include_str!("../../../../assets/planner/result.js") },
-    File { path: "/chart.js", text: include_str!("../../../../assets/planner/chart.js") },
-];
 
 /// Serves the page until the process receives SIGINT or SIGTERM.
 pub async fn run(port: u16, args: Args, scenario: Scenario) -> Result<()> {
@@ -54,7 +44,7 @@ pub async fn run(port: u16, args: Args, scenario: Scenario) -> Result<()> {
 }
 
 fn router(planner: Planner) -> Router {
-    route_files(&[DESIGN, FILES], |_| String::new())
+    route_files(Some(PLANNER), |_| String::new())
         .route("/setup", get(describe_setup))
         .route("/compare", post(compare))
         .layer(DefaultBodyLimit::max(BODY_MAX))

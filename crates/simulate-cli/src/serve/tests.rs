@@ -57,9 +57,9 @@ async fn page_defaults_to_last_friday_and_replays_other_days() {
 async fn wrong_host_or_content_type_is_rejected_and_files_have_content_security_policy() {
     let router = open(&[]).await;
     assert_eq!(send(&router, get_from("evil.example:7490", "/setup")).await.0, 421);
-    for File { path, .. } in FILES.iter().chain(DESIGN) {
-        assert_eq!(send(&router, get_from("evil.example:7490", path)).await.0, 421, "{path}");
-        let (status, headers, _) = send(&router, get_from("localhost:7490", path)).await;
+    for (path, _) in brigade_web::page::list_files(Some(PLANNER)) {
+        assert_eq!(send(&router, get_from("evil.example:7490", &path)).await.0, 421, "{path}");
+        let (status, headers, _) = send(&router, get_from("localhost:7490", &path)).await;
         assert!(status == 200 && headers.contains_key("content-security-policy"), "{path}");
     }
     assert_eq!(send(&router, ask("text/plain", "day", Value::Null)).await.0, 415);

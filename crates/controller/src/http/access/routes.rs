@@ -65,7 +65,7 @@ const ADMIN_ONLY: Who = Who::Roles(&[]);
 /// An access rule: method, route pattern and permitted callers.
 pub type Rule = (&'static str, &'static str, Who);
 
-/// Routes that need no token. The web page and its files need none either (`assets::is_file`).
+/// Routes that need no token. The web page and its files need none either (`page::is_public`).
 pub const OPEN: [Rule; 10] = [
     ("GET", "/livez", Who::Anyone),
     ("GET", "/readyz", Who::Anyone),

@@ -13,10 +13,10 @@ use brigade_web::{Peer, bearer};
 
 use super::forward;
 use crate::http::access::{Caller, Mode, Who, who};
+use crate::http::paths;
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::observation::cut_off;
 use crate::http::state::{Api, shares};
-use crate::http::{assets, paths};
 
 /// Checks a request's token before the request is handled or forwarded to the leader. Runs for every route.
 pub async fn guard(api: &Api, mut request: Request, next: Next) -> Response {
@@ -60,7 +60,7 @@ fn admit(api: &Api, request: &Request) -> Result<Caller, Problem> {
         api.0.gate.admit(api.find_invitation(request.headers()), peer(request), boottime_ms(), wall_ms())?;
         return Ok(Caller::Unknown);
     }
-    if path.is_some_and(|path| assets::is_file(path) || who(request.method(), path) == Who::Anyone) {
+    if path.is_some_and(|path| brigade_web::page::is_public(path) || who(request.method(), path) == Who::Anyone) {
         return Ok(Caller::Unknown);
     }
     let caller = authenticate()?;

@@ -7,15 +7,14 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Response;
 
-use brigade_web::page::route_files;
+use brigade_web::page::{route_files, serve_file};
 
-use crate::http::assets::{FILES, INDEX};
 use crate::http::state::Api;
 use crate::http::state::peers;
 
 /// Returns the routes for the static files. These routes are left out of the OpenAPI description, because no API client needs them.
 pub fn files() -> Router<Api> {
-    route_files(&FILES, list_sources)
+    route_files(None, list_sources)
 }
 
 /// `GET /`: returns the kitchen's web page.
@@ -34,7 +33,7 @@ pub fn files() -> Router<Api> {
     ),
 )]
 pub async fn index(State(api): State<Api>, headers: HeaderMap) -> Response {
-    INDEX.serve(&headers, || list_sources(&api))
+    serve_file("kitchen.html", &headers, || list_sources(&api))
 }
 
 /// Returns the sources for the Content Security Policy. The pages are public, so the policy lists ports but does not reveal host names.
