@@ -200,7 +200,8 @@ const OTHER_SOURCES: [&str; 3] = ["orders", "at_once", "replay"];
 const INVENTED: [&str; 3] = ["at_once", "rate", "reach"];
 
 /// Spare capacity kept in case an after-oven robot fails; see `NMinusOne`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
 pub enum Policy {
     /// Keep no spare capacity
     Off,
@@ -215,12 +216,7 @@ pub enum Policy {
 impl Policy {
     /// Returns the policy's name on the command line.
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Off => "off",
-            Self::Shelf => "shelf",
-            Self::Strict => "strict",
-            Self::Priced => "priced",
-        }
+        self.into()
     }
 }
 

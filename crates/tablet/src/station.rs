@@ -4,7 +4,8 @@
 use brigade_protocol::{Action, ActionFacts, CancelClass, DeviceKind, Facts, HEARTBEAT_MS, Id, Millis, ORPHAN_MS};
 
 /// Part of the line at which a person works.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Station {
     /// Makes pizzas and puts them into ovens.
     BeforeOven,

@@ -155,13 +155,6 @@ fn endpoints(order: &TaskStart, action: Option<Action>) -> (Option<Message>, Opt
 impl Station {
     /// Returns the station's name, as used by the page.
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::BeforeOven => "before-oven",
-            Self::AfterOven => "after-oven",
-            Self::Inspection => "inspection",
-            Self::Prep => "prep",
-            Self::Loading => "loading",
-            Self::Oven => "oven",
-        }
+        self.into()
     }
 }

@@ -10,9 +10,10 @@ pub const TABLE_CHARS_MAX: usize = 16;
 pub const PHONE_CHARS_MAX: usize = 40;
 
 /// How an order reaches its guest.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema, strum::IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
+#[strum(serialize_all = "snake_case")]
 pub enum Destination {
     Pickup,
     Delivery,
@@ -22,11 +23,7 @@ pub enum Destination {
 impl Destination {
     /// Returns the name used on the wire.
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Pickup => "pickup",
-            Self::Delivery => "delivery",
-            Self::Table => "table",
-        }
+        self.into()
     }
 }
 

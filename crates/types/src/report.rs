@@ -111,8 +111,9 @@ pub struct TaskId {
 }
 
 /// A job to be done on a pizza. The kitchen counts the attempts at each job separately.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, strum::IntoStaticStr)]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
 pub enum Job {
     /// Prepare the pizza.
     Prep,
@@ -159,20 +160,7 @@ impl Job {
 
     /// Returns the name, as used in task IDs.
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Prep => "prep",
-            Self::InspectPrep => "inspect-prep",
-            Self::Load => "load",
-            Self::Bake => "bake",
-            Self::Unload => "unload",
-            Self::InspectBake => "inspect-bake",
-            Self::Shelve => "shelve",
-            Self::Fetch => "fetch",
-            Self::Pick => "pick",
-            Self::Finish => "finish",
-            Self::InspectFinish => "inspect-finish",
-            Self::Discard => "discard",
-        }
+        self.into()
     }
 
     /// Returns the action that a device performs for this job.

@@ -55,8 +55,9 @@ impl fmt::Display for DeviceKind {
 }
 
 /// An action that a device can perform. The text form is the name used on the wire.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, strum::IntoStaticStr)]
 #[serde(rename_all = "lowercase")]
+#[strum(serialize_all = "lowercase")]
 pub enum Action {
     /// Before-oven robot: prepare a pizza, from the dough to the toppings. The pizza occupies the gripper.
     Prep,
@@ -79,16 +80,7 @@ pub enum Action {
 impl Action {
     /// Returns the name used on the wire.
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Prep => "prep",
-            Self::Load => "load",
-            Self::Bake => "bake",
-            Self::Unload => "unload",
-            Self::Finish => "finish",
-            Self::Discard => "discard",
-            Self::Shelve => "shelve",
-            Self::Inspect => "inspect",
-        }
+        self.into()
     }
 }
 

@@ -20,8 +20,9 @@ const SETTLED_MS: u64 = 40_000;
 const SUBJECT_CHARS_MAX: usize = 60;
 
 /// How much a problem matters, from most to least.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[non_exhaustive]
+#[strum(serialize_all = "lowercase")]
 pub enum Severity {
     Alarm,
     Warning,
@@ -31,11 +32,7 @@ pub enum Severity {
 
 impl Severity {
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Alarm => "alarm",
-            Self::Warning => "warning",
-            Self::Upkeep => "upkeep",
-        }
+        self.into()
     }
 
     /// An unknown word, from a later release, counts as a warning.
