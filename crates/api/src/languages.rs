@@ -100,7 +100,7 @@ pub struct LanguageFile {
 impl LanguageFile {
     pub fn parse(code: &str, json: &str) -> Result<Self, String> {
         check_code(code)?;
-        let mut texts: Texts = serde_json::from_str(json.trim_start_matches('\u{feff}'))
+        let mut texts: Texts = serde_json::from_str(json)
             .map_err(|error| format!("use a JSON object with a text for each key: {error}"))?;
         let is_usable = |key: &str, text: &str| match Language::En.texts().get(key) {
             Some(english) => !text.trim().is_empty() && list_placeholders(english) == list_placeholders(text),

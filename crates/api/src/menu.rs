@@ -138,37 +138,6 @@ impl fmt::Display for MenuFinding {
     }
 }
 
-/// How to read a spreadsheet.
-#[derive(Clone, Debug, Default, Deserialize, IntoParams)]
-#[serde(default, deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-pub struct MenuImportQuery {
-    /// ISO 4217 code for the prices whose currency the file does not name. Default: the menu's currency.
-    pub currency: Option<String>,
-    /// Keep the dishes that the file lacks. Default: they are taken off the menu.
-    pub keep: bool,
-}
-
-/// How to read a spreadsheet, and what some of its columns mean.
-#[derive(Clone, Debug, Default, Deserialize, IntoParams)]
-#[serde(default, deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-#[non_exhaustive]
-pub struct MenuSheetQuery {
-    /// ISO 4217 code for the prices whose currency the file does not name. Default: the menu's currency.
-    pub currency: Option<String>,
-    /// Keep the dishes that the file lacks. Default: they are taken off the menu.
-    pub keep: bool,
-    /// A JSON object that gives columns another meaning, such as `{"Hinweise": "Allergens", "Vegan": "ignore"}`.
-    pub columns: Option<String>,
-}
-
-impl From<MenuImportQuery> for MenuSheetQuery {
-    fn from(MenuImportQuery { currency, keep }: MenuImportQuery) -> Self {
-        Self { currency, keep, columns: None }
-    }
-}
-
 /// How to write a spreadsheet.
 #[derive(Clone, Copy, Debug, Default, Deserialize, IntoParams)]
 #[serde(default, deny_unknown_fields)]

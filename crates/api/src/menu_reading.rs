@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use crate::menu::{MenuPreview, MenuSheetQuery};
+use crate::menu::MenuPreview;
 
 /// The effect that importing a file would have.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -83,7 +83,6 @@ pub struct SheetRow {
 #[derive(Clone, Debug, Default, Deserialize, IntoParams)]
 #[serde(default, deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct ReadingQuery {
     /// ISO 4217 code for the prices whose currency the file does not name. Default: the menu's currency.
     pub currency: Option<String>,
@@ -104,10 +103,4 @@ pub struct ReadingQuery {
     /// The law that the menu's lists of allergens follow: `eu` or `us`. It is saved with the menu. Default: the menu's law.
     #[param(inline)]
     pub law: Option<brigade_types::allergens::Law>,
-}
-
-impl From<MenuSheetQuery> for ReadingQuery {
-    fn from(MenuSheetQuery { currency, keep, columns }: MenuSheetQuery) -> Self {
-        Self { currency, keep, columns, ..Self::default() }
-    }
 }

@@ -41,7 +41,6 @@ pub use crate::site::SiteConfig;
 pub use access::AccessConfig;
 pub use backend_link::{BackendConfig, Mode};
 pub use broker_user::BrokerUser;
-pub use check::INCARNATION_MAX;
 pub use embedded_access::EmbeddedAccess;
 pub use error::Error;
 

@@ -27,7 +27,7 @@ pub use losses::Losses;
 pub use review::Review;
 pub use schemas::describe_entries;
 pub use settings::{AllSettings, SettingsBody};
-pub use sheet::{export_menu, find_entry, import_menu, import_sheet, is_workbook, read_spreadsheet};
+pub use sheet::{export_menu, find_entry, is_workbook, read_spreadsheet};
 pub use values::{Ambiguity, Names, format_allergens, read_allergens, read_price};
 pub use warnings::{list_warnings, warn_of_kept};
 

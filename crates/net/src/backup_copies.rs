@@ -62,17 +62,12 @@ impl Copies {
         [&self.affixes[0], &self.affixes[1]]
     }
 
-    /// Returns when the newest backup was written, in milliseconds since 1970.
-    pub fn find_newest_backup(&self) -> Option<u64> {
-        self.locate_newest_backup().map(|(_, written)| written)
-    }
-
-    /// Like `find_newest_backup`, but also returns the file.
+    /// Returns the newest backup, and when it was written, in milliseconds since 1970.
     pub fn locate_newest_backup(&self) -> Option<(PathBuf, u64)> {
         self.find_newest(self.list_backups().ok()?, wall_ms())
     }
 
-    /// Like `find_newest_backup`, for the backups that have been copied.
+    /// Returns when the newest backup that has been copied was written.
     pub fn find_newest_copy(&self) -> Option<u64> {
         self.locate_newest_copy(wall_ms()).map(|(_, written)| written)
     }
@@ -206,7 +201,7 @@ mod tests {
             copy_next(&copies, &format!("basename \"$BACKUP_FILE\" >>{log:?}")).await;
         }
         assert_eq!(std::fs::read_to_string(log).unwrap(), "k-node1-$(a b).backup\n");
-        assert!(copies.find_newest_copy().is_some() && copies.find_newest_copy() == copies.find_newest_backup());
+        assert!(copies.locate_newest_backup().is_some_and(|(_, written)| copies.find_newest_copy() == Some(written)));
         assert_eq!(copies.describe_failure(), None);
     }
 

@@ -9,9 +9,10 @@ use std::fmt::Write as _;
 use anyhow::{Context, Result};
 
 use brigade_api::kitchen::enrolment::NodeGrant;
+use brigade_api::kitchen::upkeep::COPY_COMMAND;
 use brigade_controller::config::Config;
 use brigade_controller::config::declared::find_key;
-use brigade_controller::config::shared::{COPY_COMMAND, select_inherited};
+use brigade_controller::config::shared::select_inherited;
 use brigade_kitchen::Rules;
 use brigade_kitchen::enrolment::NodeSettings;
 use brigade_kitchen::text::escape_controls;

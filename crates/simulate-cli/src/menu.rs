@@ -3,7 +3,7 @@
 use anyhow::{Context, Result, bail};
 use serde_json::{Map, Value, json};
 
-use brigade_api::menu::MenuImportQuery;
+use brigade_api::menu_reading::ReadingQuery;
 use brigade_kitchen::Recipe;
 use brigade_kitchen::recipe::built_in_menu;
 use brigade_kitchen::text::escape_controls;
@@ -52,8 +52,8 @@ impl Menu {
     /// Reads a spreadsheet as `brigade ctl menu import` does.
     fn import(bytes: &[u8]) -> Result<Self> {
         // The planner ignores prices, so they need no currency. XXX is the code for none.
-        let query = MenuImportQuery { currency: Some("XXX".to_owned()), keep: false };
-        let review = brigade_menu::import_menu(&brigade_menu::Menu::new(), bytes, &query);
+        let query = ReadingQuery { currency: Some("XXX".to_owned()), ..ReadingQuery::default() };
+        let review = brigade_menu::read_spreadsheet(&brigade_menu::Menu::new(), bytes, &query);
         if let Some(errors) = review.describe_errors() {
             bail!("{}", escape_controls(&errors));
         }

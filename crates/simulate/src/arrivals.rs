@@ -1,4 +1,4 @@
-//! Generates the orders for a simulation: as one initial batch, at random with a peak period, or from a file.
+//! Generates the orders for a simulation: as one initial batch, or at random with a peak period.
 
 use std::ops::Range;
 
@@ -6,9 +6,7 @@ use brigade_kitchen::recipe::Gates;
 use brigade_kitchen::{Millis, Recipe};
 
 use super::chance::Chance;
-use super::order_file::list;
-use super::plan::{Arrival, BadPlan};
-use super::time_of_day::DAY_MS;
+use super::plan::Arrival;
 
 /// Returns single-pizza orders that all arrive at the start, cycling through the menu.
 pub fn at_once(menu: &[Recipe], pizzas: usize, promise_ms: Option<Millis>) -> Vec<Arrival> {
@@ -116,49 +114,10 @@ pub fn scale(arrivals: Vec<Arrival>, percent: u32, seed: u64) -> Vec<Arrival> {
     scaled
 }
 
-/// Parses orders, one per line: `[date] time recipe[,recipe…] [promise_seconds] [priority]`. `#` begins a comment. The time is a number of
-/// seconds or a time of day. If times of day are used, the run starts when the first order arrives. `OrderFile` also reads CSV exports.
-pub fn from_text(text: &str, menu: &[Recipe]) -> Result<Vec<Arrival>, BadPlan> {
-    let (mut arrivals, calendar) = list::read(text, menu)?.select_arrivals(None);
-    let start = calendar.and(arrivals.first()).map_or(0, |first| first.at);
-    arrivals.iter_mut().for_each(|arrival| arrival.at -= start);
-    Ok(arrivals)
-}
-
-/// Returns the time of day of the first order. None if the text is invalid or uses seconds.
-pub fn find_start(text: &str, menu: &[Recipe]) -> Option<Millis> {
-    let (arrivals, calendar) = list::read(text, menu).ok()?.select_arrivals(None);
-    Some((calendar?.start_ms + arrivals.first()?.at) % DAY_MS)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::time_of_day;
     use brigade_kitchen::recipe::built_in_menu;
-
-    #[test]
-    fn from_text_parses_orders_and_reports_error_line() {
-        let menu = built_in_menu();
-        let text = "# evening\n90 funghi,diavola 1200 5\n0 margherita  # first\n";
-        let arrivals = from_text(text, &menu).unwrap();
-        assert_eq!(arrivals.iter().map(|a| a.at).collect::<Vec<_>>(), [0, 90_000]);
-        assert_eq!((arrivals[1].promise_ms, arrivals[1].priority), (Some(1_200_000), 5));
-        let wrong = from_text("0 margherita\n5 hawaii", &menu).unwrap_err();
-        assert_eq!(wrong.to_string(), "line 2: \"hawaii\" is not on the menu");
-    }
-
-    #[test]
-    fn from_text_accepts_times_of_day_across_midnight() {
-        let (menu, text) =
-            (built_in_menu(), "# Friday: late\n23:50 funghi\n23:40:30 funghi\n00:10 diavola\n0:20 funghi");
-        let times: Vec<Millis> = from_text(text, &menu).unwrap().iter().map(|a| a.at).collect();
-        assert_eq!(times, [0, 570_000, 1_770_000, 2_370_000]);
-        assert_eq!(find_start(text, &menu).map(time_of_day::format), Some("23:40".to_owned()));
-        assert_eq!(find_start("90 funghi", &menu), None);
-        let mixed = from_text("19:00 funghi\n90 funghi", &menu).unwrap_err();
-        assert_eq!(mixed.to_string(), "line 2: can't mix seconds and times of day: use one format throughout");
-    }
 
     #[test]
     fn scale_adds_or_drops_orders() {

@@ -7,9 +7,5 @@ pub fn decode(bytes: &[u8]) -> (String, bool) {
     let is_assumed = Encoding::for_bom(bytes).is_none() && std::str::from_utf8(bytes).is_err();
     // `decode` prefers the encoding that a byte-order mark names.
     let (text, ..) = if is_assumed { WINDOWS_1252 } else { UTF_8 }.decode(bytes);
-    (unify_lines(&text), is_assumed)
-}
-
-pub fn unify_lines(text: &str) -> String {
-    text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n")
+    (text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n"), is_assumed)
 }

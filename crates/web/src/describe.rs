@@ -64,16 +64,8 @@ impl Shape {
 }
 
 /// Returns the API's description, with `conventions` applied.
-pub fn complete<K: ProblemKind>(description: &OpenApi, conventions: &Conventions<K>) -> Value {
-    complete_with(description, conventions, |_| ())
-}
-
-/// Like `complete`, but also calls `amend` to add schemas and constraints that can't be derived. Nothing that it adds is made nullable.
-pub fn complete_with<K: ProblemKind>(
-    description: &OpenApi,
-    conventions: &Conventions<K>,
-    amend: fn(&mut Value),
-) -> Value {
+/// `amend` adds the schemas and constraints that can't be derived. Nothing that it adds is made nullable.
+pub fn complete<K: ProblemKind>(description: &OpenApi, conventions: &Conventions<K>, amend: fn(&mut Value)) -> Value {
     let mut description = serde_json::to_value(description).expect("every OpenAPI description can be serialized");
     for (path, item) in description["paths"].as_object_mut().into_iter().flatten() {
         for (method, operation) in item.as_object_mut().into_iter().flatten() {

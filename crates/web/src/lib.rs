@@ -31,7 +31,7 @@ pub mod timestamp;
 pub mod webhook;
 
 pub use brigade_api::{FieldError, Items, Message, parse_rfc3339, rfc3339};
-pub use describe::{Conventions, Header, Shape, complete, complete_with, stream_message};
+pub use describe::{Conventions, Header, Shape, complete, stream_message};
 pub use extract::{Fault, bearer, last_event_id, page_limit, parse_json};
 pub use host::is_allowed_host;
 pub use problem::{Document, ProblemKind, TYPE_PREFIX};

@@ -5,7 +5,7 @@ use brigade::kitchen::recipe::built_in_menu;
 use brigade::simulate::order_file::{Options, OrderFile};
 use brigade::web::calendar::Calendar;
 use brigade_api::kitchen::placing::NewOrderBody;
-use brigade_api::menu::MenuImportQuery;
+use brigade_api::menu_reading::ReadingQuery;
 use brigade_api::{json, parse_rfc3339, rfc3339};
 use brigade_testkit::fuzz::fuzz;
 use serde_json::Value;
@@ -32,11 +32,12 @@ fn fuzzed_menu_gives_valid_recipes_or_error() {
         "Name,Price,Allergens,Bake time\nMargherita,9.50,\"gluten, milk\",90 s\nFunghi,€11,gluten,2 min\n",
         "Speisekarte\n\nName;Kategorie;Preis;Allergene\nSalami;Pizza;1.009,50 €;Milch\nCola;Getränke;2,50;\n",
     ];
-    let (query, empty) = (MenuImportQuery { currency: Some("EUR".into()), keep: false }, brigade_menu::Menu::new());
+    let (query, empty) =
+        (ReadingQuery { currency: Some("EUR".into()), ..ReadingQuery::default() }, brigade_menu::Menu::new());
     let exported =
         brigade_menu::export_menu(&brigade_menu::collect_menu(built_in_menu().into_iter().take(2)), Default::default());
     fuzz(samples.map(Vec::from).into_iter().chain([exported]).collect(), |bytes| {
-        let review = brigade_menu::import_menu(&empty, bytes, &query);
+        let review = brigade_menu::read_spreadsheet(&empty, bytes, &query);
         review.changed.iter().for_each(|recipe| recipe.check().unwrap());
         review.describe_errors().is_none()
     });

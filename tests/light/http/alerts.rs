@@ -26,8 +26,11 @@ async fn send_test(url_end: &str, answer: &'static str) -> (Option<String>, [Str
     };
     tokio::spawn(axum::serve(listener, axum::Router::new().fallback(handle)).into_future());
     let webhook = Webhook { id: "w".into(), url, shop: Some("#alerts".into()), secret: Secret([7; 32]) };
-    let failures =
-        Alert::test("k1").send(&Sender::new(allow_loopback()).unwrap(), vec![(webhook, Endpoint::default())]).await;
+    let failures = brigade_web::webhook::alerts::list_failures(
+        &Alert::test("k1")
+            .try_once(&Sender::new(allow_loopback()).unwrap(), vec![(webhook, Endpoint::default())])
+            .await,
+    );
     (describe_failures(&failures), requests.recv().await.unwrap())
 }
 

@@ -43,7 +43,11 @@ async fn internal_target_is_refused_in_any_address_format() {
 
 async fn send_once(options: Options, url: &str) -> SendResult {
     let webhook = Webhook { id: "w".into(), url: url.into(), shop: None, secret: Secret([7; 32]) };
-    Sender::new(options).unwrap().send_message(&Job { webhook, delivery: Delivery::default() }).await
+    Sender::new(options)
+        .unwrap()
+        .send_to_endpoint(&Job { webhook, delivery: Delivery::default() }, &Default::default())
+        .await
+        .0
 }
 
 /// Simulates DNS rebinding: a host name was accepted when the webhook was registered, but now resolves to an internal address.

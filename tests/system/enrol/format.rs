@@ -40,5 +40,5 @@ fn largest_signed_lease_fits_within_size_limit() {
 
 #[test]
 fn epoch_limit_equals_last_epoch_of_last_incarnation() {
-    assert_eq!(Epoch::new(brigade::config::INCARNATION_MAX, (1 << 40) - 1), EPOCH_MAX);
+    assert_eq!(Epoch::new(brigade_kitchen::cluster::INCARNATION_MAX, (1 << 40) - 1), EPOCH_MAX);
 }

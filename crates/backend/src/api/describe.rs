@@ -3,14 +3,14 @@
 use axum::body::Bytes;
 use serde_json::json;
 
-use brigade_web::{Conventions, Header, Shape, complete_with};
+use brigade_web::{Conventions, Header, Shape, complete};
 
 use super::problems::Kind;
 
 /// Returns the OpenAPI document as JSON.
 pub fn text(description: &utoipa::openapi::OpenApi) -> Bytes {
     let conventions = Conventions { problems, headers: headers(), parameters: |_| Vec::new() };
-    format!("{:#}\n", complete_with(description, &conventions, super::schemas::add_constraints)).into()
+    format!("{:#}\n", complete(description, &conventions, super::schemas::add_constraints)).into()
 }
 
 /// Returns the problem types implied by a route's parameters and body.

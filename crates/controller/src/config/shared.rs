@@ -12,40 +12,8 @@ use super::declared::{DECLARED, find_key};
 
 /// The name under which a new node gets the settings among its files.
 pub const FILE: &str = "settings.json";
-/// This key runs a command, so a new node must not take it on the word of the API alone.
-pub use brigade_api::kitchen::upkeep::COPY_COMMAND;
 /// Postpones the switch to newer rules.
 pub const RULES_MAX: &str = "rules_max";
-/// The shared keys of release 0.5.0 that name a file. Only programs for that release need this list: see `declared`.
-pub const CA_FILES: [&str; 2] = ["traces.ca", "webhooks.ca"];
-
-/// The shared keys of release 0.5.0. Only programs for that release need this list: see `declared`.
-pub const KEYS: [&str; 24] = [
-    "access.audit_syslog",
-    "access.failures_per_min",
-    "access.names",
-    "access.requests_per_s",
-    "allow_unsigned_devices",
-    "backup.copy_command",
-    "backup.every_h",
-    "backup.keep",
-    "bake_ms_max",
-    "raft.log_keep",
-    "raft.snapshot_every",
-    "rules_max",
-    "site.day_starts_at",
-    "site.guest_url",
-    "site.label_dpi",
-    "site.label_size",
-    "site.language",
-    "site.time_zone",
-    "site.title",
-    "storage.free_min_mb",
-    "traces.ca",
-    "traces.endpoint",
-    "webhooks.allow",
-    "webhooks.ca",
-];
 
 /// Limits each value, so that all of them fit into one log entry.
 const VALUE_BYTES_MAX: usize = 16 << 10;

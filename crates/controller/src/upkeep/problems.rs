@@ -1,11 +1,11 @@
 //! Lists what is wrong with backups, disks, receivers and upgrades. These problems don't affect the cooking yet, so they stay out of the headline,
 //! where they would hide a new warning for days.
 
+use brigade_api::kitchen::upkeep::COPY_COMMAND;
 use brigade_kitchen::Kitchen;
 use brigade_web::Message;
 
 use super::{Member, Upkeep};
-use crate::config::shared::COPY_COMMAND;
 
 impl Upkeep {
     /// The messages quote no command's output and no URL, because every viewer sees them.

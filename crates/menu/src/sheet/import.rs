@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use brigade_api::Message;
-use brigade_api::menu::{Fields, MenuDocument, MenuDocumentView, MenuFinding, MenuImportQuery, MenuSheetQuery};
+use brigade_api::menu::{Fields, MenuDocument, MenuDocumentView, MenuFinding};
 use brigade_api::menu_reading::ReadingQuery;
 use brigade_types::allergens::Law;
 use brigade_types::ids::is_id;
@@ -58,16 +58,6 @@ pub(super) struct Import {
 }
 
 /// Reads a CSV or xlsx file that is to replace the menu `present`.
-pub fn import_menu(present: &Menu, bytes: &[u8], query: &MenuImportQuery) -> Review {
-    import_sheet(present, bytes, &query.clone().into())
-}
-
-/// Like `import_menu`, with the meanings that a person has given to columns.
-pub fn import_sheet(present: &Menu, bytes: &[u8], query: &MenuSheetQuery) -> Review {
-    read_spreadsheet(present, bytes, &query.clone().into())
-}
-
-/// Like `import_menu`, with everything that a person has said about the file.
 pub fn read_spreadsheet(present: &Menu, bytes: &[u8], query: &ReadingQuery) -> Review {
     let refuse = |error: MenuFinding| Review { errors: vec![error], ..Review::default() };
     let assigned = match Assignments::parse(query) {

@@ -32,5 +32,5 @@ mod writing;
 pub use confirmation::find_entry;
 pub use export::export_menu;
 pub use file::is_workbook;
-pub use import::{import_menu, import_sheet, read_spreadsheet};
+pub use import::read_spreadsheet;
 pub(crate) use records::Record;

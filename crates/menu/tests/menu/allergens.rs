@@ -1,7 +1,7 @@
 //! Tests that a reader understands a value, or names it in an error.
 
-use brigade_api::menu::MenuSheetQuery;
-use brigade_menu::{Menu, Review, collect_menu, import_sheet};
+use brigade_api::menu_reading::ReadingQuery;
+use brigade_menu::{Menu, Review, collect_menu, read_spreadsheet};
 use rust_xlsxwriter::{Format, Formula, Workbook, Worksheet};
 use serde_json::json;
 
@@ -18,9 +18,12 @@ fn warn(file: impl AsRef<[u8]>) -> String {
 }
 
 fn assign(file: &str, columns: serde_json::Value) -> Review {
-    let mut query = MenuSheetQuery::default();
-    (query.currency, query.columns) = (Some("EUR".to_owned()), Some(columns.to_string()));
-    import_sheet(&Menu::new(), file.as_bytes(), &query)
+    let query = ReadingQuery {
+        currency: Some("EUR".to_owned()),
+        columns: Some(columns.to_string()),
+        ..ReadingQuery::default()
+    };
+    read_spreadsheet(&Menu::new(), file.as_bytes(), &query)
 }
 
 /// Returns a workbook with these rows, after `change` has added to it.

@@ -1,8 +1,8 @@
 //! Tests the ways in which people lay a menu out and save it.
 
-use brigade_api::menu::MenuImportQuery;
+use brigade_api::menu_reading::ReadingQuery;
 use brigade_kitchen::recipe::built_in_menu;
-use brigade_menu::{Menu, collect_menu, import_menu};
+use brigade_menu::{Menu, collect_menu, read_spreadsheet};
 use serde_json::json;
 
 use crate::{answer, import, list_keys, review, save, show, write_workbook};
@@ -80,7 +80,7 @@ fn shared_rows_define_sizes_and_toppings_for_all_pizzas() {
 fn price_list_changes_only_prices_and_keep_spares_other_dishes() {
     let present = collect_menu(built_in_menu());
     let file = "Name,Price\nquattro FORMAGGI,£12";
-    let review = import_menu(&present, file.as_bytes(), &MenuImportQuery { currency: None, keep: true });
+    let review = read_spreadsheet(&present, file.as_bytes(), &ReadingQuery { keep: true, ..ReadingQuery::default() });
     assert_eq!((review.changed.len(), review.changed[0].bake_ms, review.removed.len()), (1, 240_000, 0));
     assert_eq!(json!(review.changed[0].price), json!({ "amount": 1_200, "currency": "GBP" }));
     assert_eq!(import(&present, file).len(), 1);
@@ -120,7 +120,7 @@ fn file_that_could_be_misread_is_refused() {
     ] {
         assert_eq!(list_keys(&review(&Menu::new(), file).errors), [format!("import.{key}")], "{file}");
     }
-    let unpriced = import_menu(&Menu::new(), b"Name,Price\nRoma,$8", &MenuImportQuery::default());
+    let unpriced = read_spreadsheet(&Menu::new(), b"Name,Price\nRoma,$8", &ReadingQuery::default());
     assert_eq!(list_keys(&unpriced.errors), ["import.no_currency"]);
 }
 

@@ -17,14 +17,14 @@ mod tills;
 mod truth;
 mod unread;
 
-use brigade_api::menu::{MenuFinding, MenuImportQuery};
-use brigade_api::menu_reading::Reading;
+use brigade_api::menu::MenuFinding;
+use brigade_api::menu_reading::{Reading, ReadingQuery};
 use brigade_kitchen::backend::configuration::read_recipe;
-use brigade_menu::{Menu, Review, collect_menu, describe_recipe, format_allergens, import_menu, read_spreadsheet};
+use brigade_menu::{Menu, Review, collect_menu, describe_recipe, format_allergens, read_spreadsheet};
 use serde_json::Value;
 
 fn review(present: &Menu, file: impl AsRef<[u8]>) -> Review {
-    import_menu(present, file.as_ref(), &MenuImportQuery { currency: Some("eur".into()), keep: false })
+    read_spreadsheet(present, file.as_ref(), &ReadingQuery { currency: Some("eur".into()), ..ReadingQuery::default() })
 }
 
 /// Imports a file that has no errors, and returns the new menu.

@@ -1,8 +1,9 @@
 //! Tests that an export imports again without a difference, and contains no formula.
 
-use brigade_api::menu::{MenuImportQuery, SheetFormat};
+use brigade_api::menu::SheetFormat;
+use brigade_api::menu_reading::ReadingQuery;
 use brigade_kitchen::recipe::built_in_menu;
-use brigade_menu::{Menu, Review, collect_menu, describe_menu, export_menu, import_menu};
+use brigade_menu::{Menu, Review, collect_menu, describe_menu, export_menu, read_spreadsheet};
 use brigade_types::allergens::Law;
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -122,10 +123,10 @@ proptest! {
         prop_assert_eq!(&collect_menu(fresh.changed), &menu);
         for format in [SheetFormat::Csv, SheetFormat::Xlsx] {
             let file = export_menu(&menu, format);
-            let again = import_menu(&menu, &file, &MenuImportQuery::default());
+            let again = read_spreadsheet(&menu, &file, &ReadingQuery::default());
             prop_assert_eq!(again.describe_errors(), None);
             prop_assert_eq!(again.changed, Vec::new());
-            let elsewhere = import_menu(&Menu::new(), &file, &MenuImportQuery::default());
+            let elsewhere = read_spreadsheet(&Menu::new(), &file, &ReadingQuery::default());
             prop_assert_eq!(elsewhere.describe_errors(), None);
             let changes = Review::new(&menu, describe_menu(&collect_menu(elsewhere.changed), 0).menu).into_preview(&menu, 0).changes;
             // A file does not name its law, so some allergens become unknown. None becomes free.

@@ -119,19 +119,6 @@ impl Needs {
     }
 }
 
-/// Replaces a certificate that is due with the one that `renew` returns for it. Returns false if the attempt should be repeated soon.
-pub async fn renew_if_due<F: Future<Output = Result<String, Error>>>(
-    path: &Path,
-    renew: impl FnOnce(String) -> F,
-) -> bool {
-    let result = Needs::new(Vec::new(), true).update(path, renew).await;
-    result.inspect_err(|error| warn_of_failure(path, error)).is_ok()
-}
-
-fn warn_of_failure(path: &Path, error: &Error) {
-    tracing::warn!(%error, "Could not renew the certificate {}: {error}", path.display());
-}
-
 /// Logs a failed renewal once, although it is attempted every few seconds.
 #[derive(Default)]
 #[non_exhaustive]
@@ -140,6 +127,10 @@ pub struct FailureLog(Option<String>);
 impl FailureLog {
     pub fn record(&mut self, path: &Path, result: &Result<(), Error>) {
         let earlier = std::mem::replace(&mut self.0, result.as_ref().err().map(ToString::to_string));
-        result.as_ref().err().filter(|_| earlier != self.0).into_iter().for_each(|error| warn_of_failure(path, error));
+        if let Err(error) = result
+            && earlier != self.0
+        {
+            tracing::warn!(%error, "Could not renew the certificate {}: {error}", path.display());
+        }
     }
 }

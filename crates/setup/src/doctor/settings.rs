@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use brigade_api::kitchen::upkeep::COPY_COMMAND;
 use brigade_api::kitchen::upkeep::NodeUpkeepView;
 use brigade_controller::config::Config;
 use brigade_controller::config::declared::find_key;
-use brigade_controller::config::shared::{COPY_COMMAND, RULES_MAX, mask_secret_files};
+use brigade_controller::config::shared::{RULES_MAX, mask_secret_files};
 
 use super::Finding;
 

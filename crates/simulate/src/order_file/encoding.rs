@@ -1,7 +1,6 @@
 //! Reads a user's file as text, and refuses a spreadsheet.
 
 use brigade_types::encoding::decode;
-pub(super) use brigade_types::encoding::unify_lines;
 
 use crate::BadPlan;
 

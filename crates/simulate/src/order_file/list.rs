@@ -8,7 +8,7 @@ use brigade_kitchen::{Millis, Recipe};
 
 use super::rollover::Rollover;
 use super::table::HEADER_ROWS_MAX;
-use super::{Clock, Order, OrderFile, blame_line, dates, encoding};
+use super::{Clock, Order, OrderFile, blame_line, dates};
 
 const FORMAT: &str = "use: time recipe[,recipe] [promise_seconds] [priority]";
 /// Ten years. A larger number is probably a Unix timestamp.
@@ -26,11 +26,10 @@ pub(super) fn is_list(text: &str) -> bool {
     begins_with_time && !list_lines(text).take(HEADER_ROWS_MAX).any(|(_, line)| is_header(line))
 }
 
-pub fn read(text: &str, menu: &[Recipe]) -> Result<OrderFile, BadPlan> {
-    let text = encoding::unify_lines(text);
-    reject_clock_times_without_colon(&text)?;
+pub(super) fn read(text: &str, menu: &[Recipe]) -> Result<OrderFile, BadPlan> {
+    reject_clock_times_without_colon(text)?;
     let (mut orders, mut first_clock, mut rollover) = (Vec::new(), None, Rollover::default());
-    for (number, line) in list_lines(&text) {
+    for (number, line) in list_lines(text) {
         let (mut arrival, clock) = parse_line(line, menu).map_err(blame_line(number))?;
         reject_mixed_clocks(*first_clock.get_or_insert(clock), clock).map_err(blame_line(number))?;
         if clock == Clock::TimeOfDay {

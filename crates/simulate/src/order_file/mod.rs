@@ -8,7 +8,7 @@ mod days;
 mod dishes;
 mod encoding;
 mod export;
-pub(super) mod list;
+mod list;
 mod rollover;
 mod rows;
 mod stamp;

@@ -93,6 +93,8 @@ fn ambiguous_or_broken_file_is_rejected_with_line_and_cause() {
         ("19:00 funghi 1200 5 diavola".into(), "line 1: there are extra words"),
         ("22:30 funghi\n11:30 funghi".into(), "line 2: the time goes back from 22:30 to 11:30"),
         ("time,dish\n22:30,a\n11:30,a".into(), "line 3: the time goes back from 22:30 to 11:30"),
+        ("0 margherita\n5 hawaii".into(), "line 2: \"hawaii\" is not on the menu"),
+        ("19:00 funghi\n90 funghi".into(), "line 2: can't mix seconds and times of day: use one format throughout"),
         ("2015-01-01 19:00 funghi\n19:05 funghi".into(), "can't mix times with and without a date"),
     ];
     for (text, cause) in cases {
@@ -138,6 +140,22 @@ fn dishes_keep_their_names_and_get_distinct_ids_unless_menu_has_their_size() {
     let ids: Vec<&str> = file.orders[0].arrival.items.iter().map(|id| id.as_str()).collect();
     assert_eq!(ids, ["funghi-xl", "funghi", "item", "item-2", "a-0m"]);
     assert_note(&file, "(披萨, пицца, a [0m)");
+}
+
+#[test]
+fn list_in_seconds_is_sorted_and_has_promise_and_priority() {
+    let (arrivals, calendar) =
+        parse("# evening\n90 funghi,diavola 1200 5\n0 margherita  # first\n").select_arrivals(None);
+    assert_eq!(arrivals.iter().map(|arrival| arrival.at).collect::<Vec<_>>(), [0, 90_000]);
+    assert_eq!((arrivals[1].promise_ms, arrivals[1].priority), (Some(1_200_000), 5));
+    assert!(calendar.is_none());
+}
+
+#[test]
+fn list_with_times_of_day_continues_across_midnight() {
+    let file = parse("# Friday: late\n23:50 funghi\n23:40:30 funghi\n00:10 diavola\n0:20 funghi");
+    assert_eq!(list_times(&file), [0, 570, 1_770, 2_370]);
+    assert_eq!(crate::time_of_day::format(file.select_arrivals(None).1.unwrap().start_ms), "23:40");
 }
 
 #[test]

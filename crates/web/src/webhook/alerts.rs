@@ -60,22 +60,7 @@ impl Alert {
             .reporting("#test", "")
     }
 
-    /// Returns the message about the present problems of upkeep. Each has a code and a text.
-    pub fn of_upkeep(source: &str, problems: &[(String, String)]) -> Self {
-        let (codes, texts): (Vec<&str>, Vec<&str>) = problems.iter().map(|(code, text)| (&**code, &**text)).unzip();
-        let alert = match problems {
-            [] => Self::new("kitchen.upkeep_ok", source, "The problems with backups, disks or alerts have ended."),
-            _ => Self::new("kitchen.upkeep", source, &texts.join(" ")),
-        };
-        alert.reporting(UPKEEP, &codes.join(" "))
-    }
-
-    /// Sends the message to all receivers at once, without a retry. Returns those that did not take it, each with the reason.
-    pub async fn send(&self, sender: &Sender, receivers: Vec<Receiver>) -> Vec<(Receiver, String)> {
-        list_failures(&self.try_once(sender, receivers).await)
-    }
-
-    /// Like `send`, but returns every attempt.
+    /// Sends the message to all receivers at once, without a retry.
     pub async fn try_once(&self, sender: &Sender, receivers: Vec<Receiver>) -> Vec<Attempt> {
         let send = async |receiver: Receiver| {
             let delivery = Delivery { notice: self.0.clone(), ..Delivery::default() };

@@ -42,9 +42,7 @@ pub trait Queue: Clone + Send + Sync + 'static {
     fn record_result(&self, job: &Job, result: SendResult) -> impl Future<Output = Result<(), Self::Error>> + Send;
 
     /// Returns the state of the job's receiver, or None if the webhook has changed since the job was listed.
-    fn find_endpoint(&self, _job: &Job) -> impl Future<Output = Result<Option<Endpoint>, Self::Error>> + Send {
-        async { Ok(Some(Endpoint::default())) }
-    }
+    fn find_endpoint(&self, job: &Job) -> impl Future<Output = Result<Option<Endpoint>, Self::Error>> + Send;
 
     /// Like `record_result`, for a failed attempt.
     fn record_failure(
@@ -110,7 +108,7 @@ async fn run_job(queue: impl Queue, sender: Arc<Sender>, job: Job) -> Job {
     job
 }
 
-pub(super) async fn try_job<Q: Queue>(queue: &Q, sender: &Sender, job: &Job) -> Result<(), Q::Error> {
+async fn try_job<Q: Queue>(queue: &Q, sender: &Sender, job: &Job) -> Result<(), Q::Error> {
     let Some(endpoint) = queue.find_endpoint(job).await? else { return Ok(()) };
     if !queue.claim_job(job).await? {
         return Ok(());

@@ -9,8 +9,7 @@ use parking_lot::Mutex;
 use brigade_types::webhook::{AlertLog, Delivery, DeliveryState, Endpoint, Notice, Retry, SendResult};
 
 use super::alerts::{Alert, HEARTBEAT, Receiver};
-use super::dispatch::try_job;
-use super::{Job, Queue, Sender};
+use super::{Job, Queue};
 
 /// Longest pause between attempts, unless the receiver asks for a longer one. An alarm is of no use ten minutes later.
 const PAUSE_MS_MAX: u64 = 60_000;
@@ -19,10 +18,6 @@ const PAUSE_MS_MAX: u64 = 60_000;
 #[derive(Clone, Default)]
 #[non_exhaustive]
 pub struct Outbox(Arc<Mutex<Channels>>);
-
-// Release 0.4.0 had these traits, which the mutex does not pass on.
-impl std::panic::UnwindSafe for Outbox {}
-impl std::panic::RefUnwindSafe for Outbox {}
 
 /// The result of sending a message once.
 #[derive(Clone, Debug)]
@@ -114,22 +109,8 @@ impl Outbox {
         }
     }
 
-    /// Makes these the only receivers, and queues the alert for each.
-    pub fn replace(&mut self, alert: Alert, receivers: Vec<Receiver>) {
-        self.0.lock().by_id.clear();
-        self.follow_receivers(&receivers, 0);
-        receivers.iter().for_each(|(webhook, _)| self.queue(&webhook.id, alert.clone()));
-    }
-
     pub fn is_empty(&self) -> bool {
         self.0.lock().by_id.values().all(|channel| channel.waiting.is_empty())
-    }
-
-    /// Makes the attempts that are due, for a caller that does not run `dispatch`. `current` are the receivers that still exist.
-    pub async fn send_if_due(&mut self, sender: &Sender, current: &[Receiver], now_ms: u64) {
-        self.follow_receivers(current, now_ms);
-        let Ok(due) = self.list_due().await;
-        futures::future::join_all(due.iter().map(|job| try_job(&*self, sender, job))).await;
     }
 
     fn record(&self, job: &Job, endpoint: Endpoint, result: SendResult, retry: Retry) {

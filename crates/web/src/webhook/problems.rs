@@ -152,16 +152,4 @@ impl Problems {
         wanted.sort_by_key(|problem| (Severity::parse(&problem.level), &problem.since));
         wanted.into_iter().take(PROBLEMS_MAX).cloned().collect()
     }
-
-    /// Like `follow`, for problems that have only a code and a text. Returns the lasting ones, or None at first.
-    pub fn observe(&mut self, present: &[(String, String)], now_ms: u64) -> Option<Vec<(String, String)>> {
-        let describe = |(code, text): &(String, String)| {
-            let mut problem = KitchenProblem::default();
-            problem.cause.clone_from(code);
-            problem.summary.text.clone_from(text);
-            problem
-        };
-        let list = self.follow(present.iter().map(describe).collect(), &[], now_ms);
-        list.is_settled.then(|| list.lasting.into_iter().map(|it| (it.cause, it.summary.text)).collect())
-    }
 }

@@ -44,10 +44,6 @@ impl Sender {
         Ok(Self { options, dialer, client: OnceLock::new() })
     }
 
-    pub async fn send_message(&self, job: &Job) -> SendResult {
-        self.send_to_endpoint(job, &Endpoint::default()).await.0
-    }
-
     /// Sends a message as its receiver requires. Also returns when to try again, should the attempt have failed.
     pub async fn send_to_endpoint(&self, job: &Job, endpoint: &Endpoint) -> (SendResult, Retry) {
         let response = self.post_message(job, endpoint).await;

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use utoipa::OpenApi;
 use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityScheme};
 
-use brigade_web::{Conventions, Header, Shape, complete_with};
+use brigade_web::{Conventions, Header, Shape, complete};
 
 use crate::http::paths;
 use crate::http::problems::Kind;
@@ -70,7 +70,7 @@ pub fn text(mut description: utoipa::openapi::OpenApi) -> Bytes {
     let components = description.components.get_or_insert_default();
     components.add_security_scheme("token", SecurityScheme::Http(Http::new(HttpAuthScheme::Bearer)));
     let conventions = Conventions { problems, headers: headers(), parameters };
-    format!("{:#}\n", complete_with(&description, &conventions, brigade_menu::describe_entries)).into()
+    format!("{:#}\n", complete(&description, &conventions, brigade_menu::describe_entries)).into()
 }
 
 /// Returns the generic error responses for a route. They depend on the route's properties, such as whether it needs a token or has a body.
