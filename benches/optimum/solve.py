@@ -51,7 +51,7 @@ def best_makespan(instance, limit_s):
     """Returns the makespan of the best schedule found, and a proven lower bound, both in milliseconds."""
     transfer, window = instance["transfer_ms"], instance["window_ms"]
     # The kitchen's own schedule is a solution, so its makespan is an upper bound. If the model has no solution, the kitchen's schedule breaks one of the rules.
-    horizon = max(instance["before_ms"], instance["after_ms"])
+    horizon = instance["makespan_ms"]
     model = cp_model.CpModel()
     makespan = model.new_int_var(instance["bound_ms"], horizon, "makespan")
     before, slots, after = [Stage(model, int(count)) for count in instance["line"].split("/")]
@@ -86,22 +86,20 @@ def main():
     groups = {}
     for instance in instances:
         best, proved = best_makespan(instance, options.limit)
-        for policy in ("before_ms", "after_ms"):
-            # A makespan below the proven bound would mean that the model is too strict.
-            if instance[policy] < proved:
-                sys.exit(f"{instance['line']} seed {instance['seed']}: {policy} is {instance[policy]}, below the proven bound {proved}. The model is too strict")
+        # A makespan below the proven bound would mean that the model is too strict.
+        if instance["makespan_ms"] < proved:
+            sys.exit(f"{instance['line']} seed {instance['seed']}: the makespan is {instance['makespan_ms']}, below the proven bound {proved}. The model is too strict")
         groups.setdefault((instance["line"], len(instance["jobs_ms"])), []).append((instance, best, proved))
-    print("| line | pizzas | instances | proved optimal | bound / optimum | before / optimum | worst | after / optimum | worst | burnt |")
-    print("|---|---|---|---|---|---|---|---|---|---|")
+    print("| line | pizzas | instances | proved optimal | bound / optimum | makespan / optimum | worst | burnt |")
+    print("|---|---|---|---|---|---|---|---|")
     for (line, pizzas), solved in groups.items():
-        before = [i["before_ms"] / best for i, best, _ in solved]
-        after = [i["after_ms"] / best for i, best, _ in solved]
+        ratios = [i["makespan_ms"] / best for i, best, _ in solved]
         bound = [i["bound_ms"] / best for i, best, _ in solved]
         proved = sum(best == proved for _, best, proved in solved)
         mean = lambda values: sum(values) / len(values)
         print(
-            f"| {line} | {pizzas} | {len(solved)} | {proved} | {mean(bound):.3f} | {mean(before):.3f} | {max(before):.3f} "
-            f"| {mean(after):.3f} | {max(after):.3f} | {sum(i['burnt'] for i, _, _ in solved)} |"
+            f"| {line} | {pizzas} | {len(solved)} | {proved} | {mean(bound):.3f} "
+            f"| {mean(ratios):.3f} | {max(ratios):.3f} | {sum(i['burnt'] for i, _, _ in solved)} |"
         )
 
 

@@ -1,7 +1,6 @@
 //! Prints the problem instances for the solver in benches/optimum, as a single JSON object. The object also includes the makespan that the
 //! kitchen achieves on each instance.
 
-use brigade::kitchen::Rules;
 use brigade::kitchen::recipe::NMinusOne;
 use brigade::simulate::arrivals::{at_once, reference_menu};
 use brigade::simulate::{Plan, run};
@@ -25,22 +24,14 @@ pub fn write() {
 
 fn instance(line: &str, pizzas: usize, seed: u64) -> String {
     let menu = reference_menu(pizzas, seed + 100);
-    let [before, after] =
-        [(Rules::CONVEYORS, NMinusOne::Off), (Rules::NEWEST, NMinusOne::Priced)].map(|(rules, policy)| {
-            let mut plan = Plan::new(line.parse().expect("every line in SIZES is valid"), menu.clone());
-            plan.arrivals = at_once(&menu, pizzas, Some(24 * 3_600_000));
-            (plan.rules, plan.settings.n_minus_one) = (rules, policy);
-            run(&plan)
-        });
+    let mut plan = Plan::new(line.parse().expect("every line in SIZES is valid"), menu.clone());
+    plan.arrivals = at_once(&menu, pizzas, Some(24 * 3_600_000));
+    plan.settings.n_minus_one = NMinusOne::Priced;
+    let outcome = run(&plan);
     let jobs: Vec<[u64; 3]> = menu.iter().map(|r| [r.prep_ms, r.bake_ms, r.finish_ms]).collect();
     format!(
         "{{\"line\": \"{line}\", \"seed\": {seed}, \"transfer_ms\": {}, \"window_ms\": {}, \"jobs_ms\": {jobs:?}, \"bound_ms\": {}, \
-         \"before_ms\": {}, \"after_ms\": {}, \"burnt\": {}}}",
-        menu[0].transfer_ms,
-        menu[0].window_ms,
-        before.lower_bound_ms,
-        before.makespan_ms,
-        after.makespan_ms,
-        before.burnt + after.burnt
+         \"makespan_ms\": {}, \"burnt\": {}}}",
+        menu[0].transfer_ms, menu[0].window_ms, outcome.lower_bound_ms, outcome.makespan_ms, outcome.burnt
     )
 }

@@ -1,8 +1,8 @@
 //! Prints the results for each instance set and scheduling policy under three conditions: exact task durations, noisy task durations, and
 //! robot failures.
 
+use brigade::kitchen::Settings;
 use brigade::kitchen::recipe::NMinusOne;
-use brigade::kitchen::{Rules, Settings};
 use brigade::simulate::arrivals::{Rate, at_once, at_rate};
 use brigade::simulate::plan::{Arrival, Failures};
 use brigade::simulate::{Outcome, Plan, run};
@@ -27,14 +27,12 @@ const ALL_TIMES: [Times; 3] = [
     Times { name: "robots fail", noise_permille: 0, failures: ROBOTS },
 ];
 
-/// Policies to compare, as (rules version, N-1 policy, shelf slots, label). Rules version 5 is the last one in which the scheduler does not
-/// simulate random scenarios.
-const POLICIES: [(Rules, NMinusOne, u8, &str); 5] = [
-    (Rules(5), NMinusOne::Off, 0, "v5 off"),
-    (Rules(5), NMinusOne::Strict, 0, "v5 strict"),
-    (Rules::NEWEST, NMinusOne::Priced, 0, "priced"),
-    (Rules::NEWEST, NMinusOne::Priced, 4, "priced+4"),
-    (Rules::NEWEST, NMinusOne::Strict, 0, "strict"),
+/// Policies to compare, as (N-1 policy, shelf slots, label).
+const POLICIES: [(NMinusOne, u8, &str); 4] = [
+    (NMinusOne::Off, 0, "off"),
+    (NMinusOne::Priced, 0, "priced"),
+    (NMinusOne::Priced, 4, "priced+4"),
+    (NMinusOne::Strict, 0, "strict"),
 ];
 
 /// Totals across all instances in a set.
@@ -64,8 +62,8 @@ pub fn print(title: &str, sets: &[Set]) {
     println!("{}", row(&head.map(str::to_owned)));
     for times in ALL_TIMES {
         for set in sets {
-            for (rules, policy, shelf, name) in POLICIES {
-                let sum = sum(set, rules, policy, shelf, times);
+            for (policy, shelf, name) in POLICIES {
+                let sum = sum(set, policy, shelf, times);
                 println!("{}", row(&sum.cells(&set.name, name, times.name)));
             }
         }
@@ -85,7 +83,7 @@ fn order_at_load(plan: &Plan, percent: u32, seed: u64) -> Vec<Arrival> {
     )
 }
 
-fn sum(set: &Set, rules: Rules, policy: NMinusOne, shelf: u8, times: Times) -> Sum {
+fn sum(set: &Set, policy: NMinusOne, shelf: u8, times: Times) -> Sum {
     let mut sum = Sum::default();
     for (seed, menu) in (0..).zip(&set.instances) {
         let mut plan = Plan::new(set.line.parse().expect("every line in a set is valid"), menu.clone());
@@ -93,7 +91,6 @@ fn sum(set: &Set, rules: Rules, policy: NMinusOne, shelf: u8, times: Times) -> S
             Some(percent) => order_at_load(&plan, percent, seed),
             None => at_once(menu, menu.len(), Some(24 * 3_600_000)),
         };
-        plan.rules = rules;
         // Accept every order, because the benchmark measures the time until all pizzas are packed.
         plan.settings = Settings {
             n_minus_one: policy,

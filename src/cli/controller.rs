@@ -1,5 +1,6 @@
 //! `brigade controller`: runs one replica of a kitchen until SIGTERM.
 
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -13,7 +14,7 @@ pub struct Args {
     /// Node configuration file (TOML)
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// Check the configuration, print all errors or a summary, and exit
+    /// Check the configuration and the data, print the result, and exit
     #[arg(long)]
     check: bool,
 }
@@ -26,7 +27,7 @@ pub async fn run(args: Args) -> ExitCode {
     serve_node(&args.config).await
 }
 
-/// Prints all errors in a configuration, or a summary of the node. Does not open any ports or the data directory.
+/// Prints all errors in a configuration, or a summary of the node. Also reads the data directory, but changes nothing and opens no ports.
 fn check(path: &Path) -> ExitCode {
     let config = match Config::read(path) {
         Ok(config) => config,
@@ -41,6 +42,16 @@ fn check(path: &Path) -> ExitCode {
     }
     if !faults.is_empty() {
         return ExitCode::from(INVALID_CONFIGURATION);
+    }
+    match brigade_replica::check_data(&config.raft_options()) {
+        Ok(()) => {}
+        Err(brigade_replica::Error::File { path, source }) if source.kind() == ErrorKind::PermissionDenied => {
+            eprintln!("brigade: {} was not checked, because this user may not read it", path.display());
+        }
+        Err(error) => {
+            eprintln!("brigade: {error}");
+            return ExitCode::from(INVALID_CONFIGURATION);
+        }
     }
     println!("{} is valid", path.display());
     print!("{}", summary(&config));

@@ -87,6 +87,11 @@ tests! {
     upgrades:
         nodes_check_a_new_program_and_restart_in_turn,
         postponement_outlives_its_node_and_ends_with_a_kept_backup;
+    conversion:
+        three_nodes_of_each_release_open_whole_and_cook,
+        backup_of_each_release_is_restored_whole,
+        any_majority_converts_every_acknowledged_order,
+        killed_conversion_succeeds_when_repeated;
     doctor:
         each_ok_changes_when_its_subject_breaks;
     upkeep:

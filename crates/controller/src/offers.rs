@@ -25,9 +25,7 @@ pub(crate) fn list_reported_offers(kitchen: &Kitchen) -> BTreeMap<Id, Offer> {
     let (reserved, counted, mut bytes) = (kitchen.sum_reserved(), kitchen.list_free_stock(), 0);
     let fit = |recipe: &Recipe| {
         let mut offer = build_offer(kitchen, recipe, &reserved);
-        if kitchen.rules().doubts_unstated() {
-            mark_incomplete_lists(&mut offer, recipe);
-        }
+        mark_incomplete_lists(&mut offer, recipe);
         let consumption = (!counted.is_empty()).then(|| describe_consumption(recipe, &counted));
         bytes += QUOTE_BYTES + serde_json::to_vec(&(&offer, consumption)).map_or(0, |json| json.len());
         (bytes <= REPORTED_BYTES_MAX).then(|| (Id::from(&recipe.id), offer))
@@ -87,8 +85,7 @@ pub fn describe_sold_out(article: &Article, mark: Option<Mark>) -> SoldOut {
 
 /// Returns the ingredients that are left for new orders, or None if the kitchen counts none. `offers` are those in the report.
 pub(crate) fn describe_stock(kitchen: &Kitchen, offers: &BTreeMap<Id, Offer>) -> Option<Stock> {
-    let free =
-        Some(kitchen.list_free_stock()).filter(|free| !free.is_empty() && kitchen.rules().uses_exact_portions())?;
+    let free = Some(kitchen.list_free_stock()).filter(|free| !free.is_empty())?;
     let reserving = kitchen.orders().filter(|order| order.promised_at <= kitchen.now() + RESERVE_AHEAD_MS);
     let assigned = reserving.filter(|order| order.assignment.is_some());
     let describe = |recipe: &Recipe| Some((Id::from(&recipe.id), describe_consumption(recipe, &free)?));

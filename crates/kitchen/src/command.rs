@@ -58,33 +58,33 @@ pub enum Command {
     },
     /// Marks an order as handed over to the customer.
     CollectOrder { order: OrderId },
-    /// Changes an accepted order. Since rules version 6.
+    /// Changes an accepted order.
     ChangeOrder { order: OrderId, change: crate::OrderChange },
     /// Adds or changes a recipe.
     PutRecipe {
         /// The complete recipe.
         recipe: Recipe,
     },
-    /// Marks something as sold out or available, updates the stock, or removes a recipe. Since rules version 6.
+    /// Marks something as sold out or available, updates the stock, or removes a recipe.
     ChangeMenu(MenuChange),
-    /// Changes many recipes, or counts many ingredients, in one step. Since rules version 8.
+    /// Changes many recipes, or counts many ingredients, in one step.
     EditMenu(crate::menu::MenuEdit),
-    /// Tenure: sets when the daily numbers start again, as configured on the node in charge. Since rules version 8.
+    /// Tenure: sets when the daily numbers start again, as configured on the node in charge.
     SetBusinessDay(crate::BusinessDay),
-    /// Throws away a pizza, and removes its item from the order. Since rules version 8.
+    /// Throws away a pizza, and removes its item from the order.
     WriteOffPizza { pizza: PizzaId, actor: String, reason: String },
-    /// Records that a person has cleaned a device. Since rules version 8.
+    /// Records that a person has cleaned a device.
     ConfirmCleaning { device: DeviceId, actor: String, reason: String },
     /// Replaces the site's settings.
     Configure {
         /// The complete settings.
         settings: Settings,
     },
-    /// Replaces the opening hours. None means always open. Since rules version 8.
+    /// Replaces the opening hours. None means always open.
     PutHours { hours: Option<crate::hours::Hours> },
-    /// Tenure: renews the time zone of the opening hours, as configured on the node in charge. Since rules version 8.
+    /// Tenure: renews the time zone of the opening hours, as configured on the node in charge.
     LocalizeHours { zone: crate::hours::Zone },
-    /// Keeps, forgets or restores the values that the backend's configuration replaces. Since rules version 8.
+    /// Keeps, forgets or restores the values that the backend's configuration replaces.
     ChangeOriginals(crate::backend::originals::OriginalsChange),
     /// Sets whether the kitchen is draining. A draining kitchen accepts no new orders.
     Drain { draining: bool },
@@ -145,11 +145,11 @@ pub enum Command {
         /// Hours since 1970.
         hour: u64,
     },
-    /// Changes a webhook or its deliveries. Since rules version 6.
+    /// Changes a webhook or its deliveries.
     ChangeWebhook(crate::webhooks::WebhookChange),
-    /// Changes the invitations, or the access that they have granted. Since rules version 8.
+    /// Changes the invitations, or the access that they have granted.
     ChangeEnrolment(crate::enrolment::EnrolmentChange),
-    /// Records how much of the audit log the syslog server has received. Since rules version 4.
+    /// Records how much of the audit log the syslog server has received.
     NoteAuditSent {
         /// Number of the last record that was delivered.
         upto: u64,
@@ -174,14 +174,14 @@ pub enum Command {
     },
     /// Tenure: switches all replicas to a newer rules version. Proposed once every member is running a release that supports that version.
     RaiseRules { to: Rules },
-    /// Tenure: sets the maximum duration of a bake, as configured on the node in charge. Since rules version 3.
+    /// Tenure: sets the maximum duration of a bake, as configured on the node in charge.
     LimitBakes {
         /// Maximum bake time, in milliseconds.
         bake_ms_max: Millis,
     },
-    /// Tenure: records that the set-up of a new kitchen has begun, or is complete. Since rules version 8.
+    /// Tenure: records that the set-up of a new kitchen has begun, or is complete.
     NoteSetup { is_complete: bool },
-    /// Tenure: records what a camera has seen outside an inspection task. Since rules version 8.
+    /// Tenure: records what a camera has seen outside an inspection task.
     RecordObservation { device: DeviceId, observation: crate::Observation },
     /// Tenure: records the facts that a device declares about itself.
     RecordFacts {
@@ -192,15 +192,13 @@ pub enum Command {
     },
     /// Tenure: records a state report from a device.
     RecordReport { device: DeviceId, report: Report },
-    /// Sets the cluster ID if there is none yet. Proposed by the node in charge. Since rules version 5.
+    /// Sets the cluster ID if there is none yet. Proposed by the node in charge.
     IdentifyCluster { id: ClusterId },
-    /// Records that another cluster with the same kitchen name is using the brokers. Proposed by the node in charge. Since rules
-    /// version 5.
+    /// Records that another cluster with the same kitchen name is using the brokers. Proposed by the node in charge.
     NoteRival(Rival),
-    /// Records a state report from a device that obeys another cluster. Proposed by the node in charge. Since rules version 5.
+    /// Records a state report from a device that obeys another cluster. Proposed by the node in charge.
     RecordForeignReport { device: DeviceId, report: Report, cluster: ClusterId },
-    /// Records that a device is sending heartbeats but has not adopted the current epoch. Proposed by the node in charge. Since rules
-    /// version 5.
+    /// Records that a device is sending heartbeats but has not adopted the current epoch. Proposed by the node in charge.
     NoteDeafDevice { device: DeviceId },
     /// Tenure: records a change in the monitor's assessment of a device.
     JudgeDevice {
@@ -216,17 +214,17 @@ pub enum Command {
     FollowBackend(BackendAnswer),
     /// Tenure: accepts or refuses an order that the main backend assigned to this kitchen.
     TakeAssignment(AssignedOrder),
-    /// Tenure: records a state report in which a robot also says that it is outside all places. Since rules version 10.
+    /// Tenure: records a state report in which a robot also says that it is outside all places.
     RecordClearReport { device: DeviceId, report: Report },
-    /// Tenure: notes in the journal that no device has had a lease for a while. Since rules version 10.
+    /// Tenure: notes in the journal that no device has had a lease for a while.
     NoteStandstill { ended_ms_ago: Millis, duration_ms: Millis },
-    /// Tenure: records a state report in which a robot that stands still also says that it is inside a place. Since rules version 11.
+    /// Tenure: records a state report in which a robot that stands still also says that it is inside a place.
     RecordUnclearReport { device: DeviceId, report: Report },
-    /// Records that a person will reach in to attend to an incident. Since rules version 11.
+    /// Records that a person will reach in to attend to an incident.
     ClaimIncident { incident: u64 },
-    /// Erases guests from closed orders, or records the backend's retention. Since rules version 11.
+    /// Erases guests from closed orders, or records the backend's retention.
     ChangeGuests(crate::orders::guests::GuestChange),
-    /// Tenure: records a step in printing the labels. Since rules version 11.
+    /// Tenure: records a step in printing the labels.
     RecordPrinting(crate::orders::printing::PrintStep),
     /// Applies what the backend has changed in a recipe. Since rules version 12.
     FollowRecipe(crate::backend::following::SentRecipe),
@@ -239,29 +237,29 @@ pub struct NewOrder {
     pub id: OrderId,
     /// One item for each pizza.
     pub items: Vec<Item>,
-    /// The guest's note for the whole order. Since rules version 6.
+    /// The guest's note for the whole order.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub note: String,
     /// Orders with a higher priority go first. 0 is normal.
     pub priority: i8,
     /// Promised completion time, in milliseconds from now. If None, the site's default applies.
     pub promise_ms: Option<Millis>,
-    /// Display number, guest name and reference. Since rules version 6.
+    /// Display number, guest name and reference.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub ticket: crate::Ticket,
-    /// Requested ready time of a scheduled order, in milliseconds since 1970. Since rules version 6.
+    /// Requested ready time of a scheduled order, in milliseconds since 1970.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub ready_wall: Option<u64>,
-    /// The guest's allergy. Since rules version 10.
+    /// The guest's allergy.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub allergy: crate::allergens::Allergy,
-    /// The caller's decision to accept all conflicts with the allergy. Since rules version 10.
+    /// The caller's decision to accept all conflicts with the allergy.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub consent: Option<crate::order::RemakeRequest>,
-    /// If not empty, `consent` covers only these conflicts. Since rules version 11.
+    /// If not empty, `consent` covers only these conflicts.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub shown_conflicts: std::collections::BTreeSet<crate::allergens::Conflict>,
-    /// The destination, and the guest's phone number. Since rules version 11.
+    /// The destination, and the guest's phone number.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub handover: crate::handover::Handover,
 }
@@ -314,7 +312,7 @@ pub enum Directive {
     Release,
     /// Remove the device, until it is adopted again.
     Retire,
-    /// Switch off an oven's heat. Pizzas that are still baking are remade. Since rules version 3.
+    /// Switch off an oven's heat. Pizzas that are still baking are remade.
     HeatOff,
 }
 

@@ -15,9 +15,9 @@ pub mod enrolment;
 pub mod event;
 pub mod journal;
 pub mod leadership;
-mod legacy;
 pub mod menu;
 mod message;
+mod migrate;
 pub mod orders;
 pub mod people;
 mod phases;
@@ -185,15 +185,15 @@ impl Eq for Kitchen {}
 
 impl Kitchen {
     /// Applies a committed entry. This never fails: the reply contains the reason for a refusal. A refused edit from the backend still stores
-    /// its allergy.
+    /// its allergy. Rows from before `Rules::OLDEST` are migrated first, so a replica must check `can_replicate`.
     pub fn apply(&mut self, index: u64, entry: &Entry, archive: &dyn Archive) -> Applied {
-        let applied = phases::run_phases(self, index, entry, archive);
+        let applied = phases::run_phases(self, index, entry, archive, Self::execute);
         Applied { rows: self.drain_rows(), ..applied }
     }
 
     /// Like `apply`, but leaves `Applied::rows` empty. This is faster, and suits a simulation that never stores the state.
     pub fn apply_in_memory(&mut self, index: u64, entry: &Entry, archive: &dyn Archive) -> Applied {
-        let applied = phases::run_phases(self, index, entry, archive);
+        let applied = phases::run_phases(self, index, entry, archive, Self::execute);
         self.forget_touched_rows();
         applied
     }
@@ -201,7 +201,7 @@ impl Kitchen {
     fn execute(&mut self, entry: &Entry, archive: &dyn Archive) -> Result<Reply, Denial> {
         orders::check_shop(self, entry, archive)?;
         match &entry.command {
-            Command::PlaceOrder(new) => orders::place_order(self, new, orders::find_order_owner(self, entry), archive),
+            Command::PlaceOrder(new) => orders::place_order(self, new, orders::find_order_owner(entry), archive),
             Command::CancelOrder { order, reason } => orders::cancel_or_remember(self, entry, order, reason, archive),
             Command::ChangeOrder { order, change } => orders::change_order(self, order, change, archive),
             Command::CollectOrder { order } => orders::collect_order(self, order, archive),
@@ -237,7 +237,7 @@ impl Kitchen {
             }
             Command::NoteTokenUse { token, hour } => self.tokens.note_use(token, *hour),
             Command::NoteAuditSent { upto } => Ok(self.audit.note_sent(*upto)),
-            Command::ChangeWebhook(change) => self.webhooks.change(change, &self.clock, self.rules()),
+            Command::ChangeWebhook(change) => self.webhooks.change(change, &self.clock),
             Command::ChangeEnrolment(change) => {
                 enrolment::change_enrolment(self, change, &entry.caller_or("enrolment").actor, entry.wall)
             }
@@ -286,10 +286,9 @@ impl Kitchen {
         Ok(Reply::Done)
     }
 
-    /// Rejects `.` and `..` as new IDs. They can't be used in a URL path, but a client could still submit them in a JSON document. Since
-    /// rules version 4.
+    /// Rejects `.` and `..` as new IDs. They can't be used in a URL path, but a client could still submit them in a JSON document.
     fn check_new_id(&self, id: &str) -> Result<(), Denial> {
-        if ids::is_dot_segment(id) && self.rules().refuses_dot_ids() {
+        if ids::is_dot_segment(id) {
             return Err(Violation::DotId { id: id.to_owned() }.into());
         }
         Ok(())
@@ -307,7 +306,7 @@ impl Kitchen {
 
     /// Returns the text that a row or an event stores for this message.
     fn store_text(&self, message: impl Into<Message>) -> String {
-        message.into().store(self.rules())
+        message.into().store()
     }
 
     fn event(&mut self, event: Event) {

@@ -1,19 +1,29 @@
-//! The kitchen's order of work: the phases that every log entry passes through. Only `Kitchen::apply` and its twin call this.
+//! The kitchen's order of work: the phases that every log entry passes through. Only `Kitchen::apply` and its twins call this.
 //!
 //! The order of the calls is part of the rules. If a call changes its place, replicas of different releases diverge, so such a change needs a
 //! new rules version. `make long-logs` compares the effects of each entry with those of the last release.
 
+use crate::message::Denial;
 use crate::{
-    Applied, Archive, Entry, Kitchen, Reply, Scratch, backend, devices, journal, leadership, legacy, menu, orders,
+    Applied, Archive, Entry, Kitchen, Reply, Scratch, backend, devices, journal, leadership, menu, migrate, orders,
     people, schedule, status, work,
 };
 
-pub(crate) fn run_phases(kitchen: &mut Kitchen, index: u64, entry: &Entry, archive: &dyn Archive) -> Applied {
+/// Carries out an entry's command.
+type Execute = fn(&mut Kitchen, &Entry, &dyn Archive) -> Result<Reply, Denial>;
+
+pub(crate) fn run_phases(
+    kitchen: &mut Kitchen,
+    index: u64,
+    entry: &Entry,
+    archive: &dyn Archive,
+    execute: Execute,
+) -> Applied {
     let before = kitchen.clock;
     kitchen.scratch = Scratch::default();
     advance_time(kitchen, index, entry);
     let held_requests = work::list_held_requests(kitchen);
-    let reply = execute_command(kitchen, entry, archive);
+    let reply = execute_command(kitchen, entry, archive, execute);
     work::withdraw_requests(kitchen, held_requests);
     follow_changes(kitchen, entry, archive);
     tidy_archive(kitchen, archive);
@@ -43,13 +53,16 @@ fn settle(kitchen: &mut Kitchen) {
 
 fn advance_time(kitchen: &mut Kitchen, index: u64, entry: &Entry) {
     kitchen.clock.advance(index, entry);
+    if kitchen.is_outdated() {
+        return migrate::migrate_rows(kitchen, entry);
+    }
     orders::count_outage(kitchen);
     orders::turn_day(kitchen);
 }
 
 /// The audit log records a person's request even if it is refused.
-fn execute_command(kitchen: &mut Kitchen, entry: &Entry, archive: &dyn Archive) -> Reply {
-    let result = leadership::check_epoch(kitchen, entry).and_then(|()| kitchen.execute(entry, archive));
+fn execute_command(kitchen: &mut Kitchen, entry: &Entry, archive: &dyn Archive, execute: Execute) -> Reply {
+    let result = leadership::check_epoch(kitchen, entry).and_then(|()| execute(kitchen, entry, archive));
     if let Some(asked) = &entry.asked {
         people::record_request(kitchen, entry, asked, &result, archive);
     }
@@ -116,21 +129,14 @@ fn move_pizzas_on(kitchen: &mut Kitchen) {
     schedule::finish_unloaded(kitchen);
     schedule::unload_baked(kitchen);
     // No person is asked to do what a robot can, so a busy robot must get to its discarded pizzas before it starts new work.
-    if kitchen.rules().prefers_robots_for_removals() {
-        devices::clear_lanes(kitchen);
-    }
+    devices::clear_lanes(kitchen);
     schedule::fetch_shelved(kitchen);
 }
 
 /// Uses the remaining slots and robots, first for prepared pizzas and then for waiting ones.
 fn start_new_work(kitchen: &mut Kitchen) {
-    if kitchen.rules().plans_with_futures() {
-        schedule::follow_outlook(kitchen);
-        schedule::free_blocked_arms(kitchen);
-    } else {
-        legacy::scheduler::reserve_slots(kitchen);
-        legacy::scheduler::begin_preps(kitchen);
-    }
+    schedule::follow_outlook(kitchen);
+    schedule::free_blocked_arms(kitchen);
 }
 
 fn review_orders(kitchen: &mut Kitchen) {
@@ -144,10 +150,8 @@ fn review_orders(kitchen: &mut Kitchen) {
 /// Clears lanes, tests the devices that return to service, and lets the robots that are still idle wait for the end of a bake.
 fn use_idle_devices(kitchen: &mut Kitchen) {
     devices::clear_lanes(kitchen);
-    if kitchen.rules().locks_stations() {
-        work::review_removals(kitchen);
-        secure_stations(kitchen);
-    }
+    work::review_removals(kitchen);
+    secure_stations(kitchen);
     devices::test_returned_devices(kitchen);
     devices::time_probations(kitchen);
     schedule::schedule_timed_unloads(kitchen);

@@ -66,11 +66,10 @@ pub struct Recipe {
     /// Parameters for the devices' programs.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub params: FreeParams,
-    /// Price for the menu. Since rules version 6.
+    /// Price for the menu.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price: Option<Price>,
-    /// Oven temperatures at which the pizza may be baked. If None, any temperature from `dish::BAKE_C_MIN` is allowed. Since rules
-    /// version 8.
+    /// Oven temperatures at which the pizza may be baked. If None, any temperature from `dish::BAKE_C_MIN` is allowed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bake_temp_c: Option<TemperatureRange>,
     /// This field and the next two were added in rules version 8.

@@ -150,10 +150,10 @@ pub enum Refusal {
         /// Description of the problem and how to fix it.
         what: String,
     },
-    /// Dishes conflict with the guest's allergy. Since rules version 10.
+    /// Dishes conflict with the guest's allergy.
     #[error("the guest has an allergy, but {}. {}", crate::allergens::describe_conflicts(.conflicts), advise_on_conflicts(*.is_hand_out))]
     AllergenConflict { conflicts: std::collections::BTreeSet<crate::allergens::Conflict>, is_hand_out: bool },
-    /// Nobody has read words that may be about an allergy. Since rules version 11.
+    /// Nobody has read words that may be about an allergy.
     #[error(
         "the guest of order {order} has written something that may be about an allergy. Read their words, and decide the order's allergy_unread incident"
     )]

@@ -18,8 +18,7 @@ pub enum NMinusOne {
     Shelf,
     /// If any one robot is lost, the others can still empty the ovens in time and finish each pizza.
     Strict,
-    /// Robots are assumed to fail at their observed rate, and `burn_price` determines how much spare capacity to keep. Since rules version
-    /// 6.
+    /// Robots are assumed to fail at their observed rate, and `burn_price` determines how much spare capacity to keep.
     #[default]
     Priced,
 }
@@ -75,7 +74,6 @@ pub struct Settings {
     /// Policy for tolerating the loss of an after-oven robot.
     pub n_minus_one: NMinusOne,
     /// Cost of a burnt pizza, expressed as lost output: the number of pizzas that the kitchen is willing to give up to avoid burning one.
-    /// Since rules version 6.
     #[serde(skip_serializing_if = "is_default_price")]
     pub burn_price: u32,
     /// Shelves that the after-oven robots can use, with the number of slots on each.
@@ -94,38 +92,38 @@ pub struct Settings {
     pub remakes_max: u16,
     /// If the kitchen is out of order for this long, it returns its unstarted backend orders to the backend.
     pub return_after_ms: Millis,
-    /// Number of closed orders to keep. 0 keeps all. Since rules version 2.
+    /// Number of closed orders to keep. 0 keeps all.
     #[serde(skip_serializing_if = "is_zero")]
     pub archive_orders_max: u32,
-    /// Number of food-safety records to keep. 0 keeps all. Since rules version 2.
+    /// Number of food-safety records to keep. 0 keeps all.
     #[serde(skip_serializing_if = "is_zero")]
     pub food_safety_records_max: u32,
-    /// An order that is overdue by more than this is not started until a person decides. 0 never asks. Since rules version 8.
+    /// An order that is overdue by more than this is not started until a person decides. 0 never asks.
     #[serde(skip_serializing_if = "is_default::<OVERDUE_MS>")]
     pub overdue_ms: Millis,
-    /// An oven that is too cold for this long raises an incident. Since rules version 8.
+    /// An oven that is too cold for this long raises an incident.
     #[serde(skip_serializing_if = "is_default::<PREHEAT_MS>")]
     pub preheat_ms: Millis,
-    /// Time in use after which a robot must be cleaned. 0 never asks. Since rules version 8.
+    /// Time in use after which a robot must be cleaned. 0 never asks.
     #[serde(skip_serializing_if = "is_zero")]
     pub robot_cleaning_ms: Millis,
     /// The same for ovens.
     #[serde(skip_serializing_if = "is_zero")]
     pub oven_cleaning_ms: Millis,
-    /// Ovens that admit one arm at a time, even if they are conveyors, or in `multi_door_ovens`. Since rules version 10.
+    /// Ovens that admit one arm at a time, even if they are conveyors, or in `multi_door_ovens`.
     #[serde(skip_serializing_if = "is_zero")]
     pub one_door_ovens: BTreeSet<DeviceId>,
     /// Ovens in which each slot has its own door, so that several arms may work there at once. Since rules version 12.
     #[serde(skip_serializing_if = "is_zero")]
     pub multi_door_ovens: BTreeSet<DeviceId>,
     /// True if a fence keeps people out. Arms then need no all-clear, a person must claim an incident before they are told to reach in,
-    /// and robots may settle it until then. Since rules version 11.
+    /// and robots may settle it until then.
     #[serde(skip_serializing_if = "is_zero")]
     pub guarded_cell: bool,
     /// True once the owner has said whether the cell is guarded. It only ends the page's question. Since rules version 12.
     #[serde(skip_serializing_if = "is_zero")]
     pub guard_declared: bool,
-    /// Host of the printer for labels, with an optional port. Empty for none. Since rules version 11.
+    /// Host of the printer for labels, with an optional port. Empty for none.
     #[serde(skip_serializing_if = "is_zero")]
     pub label_printer: String,
 }
@@ -193,58 +191,18 @@ impl Settings {
         if !self.multi_door_ovens.is_empty() {
             return Rules::SHARED_DOORS;
         }
-        if !self.label_printer.is_empty() {
-            return Rules::PRINTED_LABELS;
-        }
-        if self.guarded_cell {
-            return Rules::GUARDED_CELLS;
-        }
-        if !self.one_door_ovens.is_empty() {
-            return Rules::OVEN_DOORS;
-        }
-        if self.robot_cleaning_ms > 0 || self.oven_cleaning_ms > 0 {
-            return Rules::CLEANING;
-        }
-        if (self.overdue_ms, self.preheat_ms) != (OVERDUE_MS, PREHEAT_MS) {
-            return Rules::OVERDUE_ORDERS;
-        }
-        if self.n_minus_one == NMinusOne::Priced || self.burn_price != BURN_PRICE {
-            return Rules::FUTURES;
-        }
-        let keeps_all = self.archive_orders_max == 0 && self.food_safety_records_max == 0;
-        if keeps_all { Rules::FIRST } else { Rules::RETENTION }
+        Rules::OLDEST
     }
 
     /// Returns a copy of the settings that is valid under the given rules version. Unsupported settings are reset to their defaults for
     /// that version.
     pub fn under(&self, rules: Rules) -> Self {
         let mut settings = self.clone();
-        settings.guarded_cell &= rules.has_guarded_cells();
         settings.guard_declared &= rules.awaits_all_clear();
         if !rules.assumes_one_door() {
             settings.multi_door_ovens.clear();
         }
-        if !rules.prints_labels() {
-            settings.label_printer.clear();
-        }
-        if !rules.has_oven_doors() {
-            settings.one_door_ovens.clear();
-        }
-        if !rules.asks_about_overdue_orders() {
-            (settings.overdue_ms, settings.preheat_ms) = (OVERDUE_MS, PREHEAT_MS);
-        }
-        if !rules.asks_for_cleaning() {
-            (settings.robot_cleaning_ms, settings.oven_cleaning_ms) = (0, 0);
-        }
-        if !rules.plans_with_futures() {
-            settings.burn_price = BURN_PRICE;
-            if self.n_minus_one == NMinusOne::Priced {
-                settings.n_minus_one = NMinusOne::Strict;
-            }
-        }
-        if !rules.limits_archive() {
-            (settings.archive_orders_max, settings.food_safety_records_max) = (0, 0);
-        }
+
         settings
     }
 

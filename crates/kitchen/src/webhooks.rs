@@ -1,4 +1,4 @@
-//! Stores webhooks and their deliveries. Since rules version 6.
+//! Stores webhooks and their deliveries.
 //!
 //! The log entry that changes an order's status also queues the deliveries for that change, so a failover can't lose a delivery. The leader
 //! sends the deliveries (`node::webhooks` in the controller), and records each result in a separate log entry. Cooking never depends on a
@@ -19,7 +19,7 @@ use crate::message::{Denial, Detail, Message, Violation};
 use crate::state::clock::Clock;
 use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
-use crate::{Millis, Order, Refusal, Reply, Rules, render_text};
+use crate::{Millis, Order, Refusal, Reply, render_text};
 
 /// Maximum number of webhooks. Every status change costs one extra log entry per webhook.
 pub const WEBHOOKS_MAX: usize = 16;
@@ -41,11 +41,11 @@ pub enum WebhookChange {
     Redeliver { id: String, number: Option<u64> },
     /// Records the result of an attempt to send a delivery. Has no effect unless the delivery's attempt count still equals `attempts`.
     RecordAttempt { id: String, number: u64, attempts: u32, result: SendResult },
-    /// Like `Put`, but also replaces the headers that the receiver requires. Since rules version 8.
+    /// Like `Put`, but also replaces the headers that the receiver requires.
     PutWithHeaders { webhook: Webhook, rotate_secret: bool, headers: Headers },
-    /// Like `RecordAttempt`, for a failure. Since rules version 8.
+    /// Like `RecordAttempt`, for a failure.
     RecordFailure { id: String, number: u64, attempts: u32, result: SendResult, retry: Retry },
-    /// Records an attempt to send an alert or a heartbeat. Since rules version 10.
+    /// Records an attempt to send an alert or a heartbeat.
     RecordAlert(Box<AlertAttempt>),
 }
 
@@ -67,10 +67,8 @@ pub struct WebhookRow {
     pub webhook: Webhook,
     /// Number of stored deliveries in each state, in the order of `DeliveryState::ALL`.
     pub counts: [u64; 3],
-    /// Since rules version 8.
     #[serde(default, skip_serializing_if = "Endpoint::is_default")]
     pub endpoint: Endpoint,
-    /// Since rules version 10.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub alerts: AlertLog,
 }
@@ -102,8 +100,8 @@ pub(crate) struct Deliveries {
 owns_rows!(Deliveries, DeliveryKey, Delivery);
 
 /// Returns the number that staff call out: the shop's own, or else the daily number.
-fn find_called_number(order: &Order, rules: Rules) -> String {
-    let is_daily = order.ticket.display_number.is_empty() && order.daily_number > 0 && rules.sends_daily_numbers();
+fn find_called_number(order: &Order) -> String {
+    let is_daily = order.ticket.display_number.is_empty() && order.daily_number > 0;
     if is_daily { order.daily_number.to_string() } else { order.ticket.display_number.clone() }
 }
 
@@ -132,7 +130,7 @@ impl Webhooks {
     }
 
     /// Queues one delivery for each webhook that is allowed to see the order. The delivery reports the order's status.
-    pub(crate) fn queue_deliveries(&mut self, order: &Order, wall: u64, rules: Rules) {
+    pub(crate) fn queue_deliveries(&mut self, order: &Order, wall: u64) {
         let receivers = self.values().map(|row| &row.webhook).filter(|w| w.shop.is_none() || w.shop == order.placed_by);
         for id in receivers.map(|webhook| webhook.id.clone()).collect::<Vec<_>>() {
             let notice = Notice {
@@ -141,16 +139,11 @@ impl Webhooks {
                 wall,
                 reason: order.reason.clone(),
                 kitchen: None,
-                display_number: find_called_number(order, rules),
+                display_number: find_called_number(order),
                 reference: order.ticket.reference.clone(),
             };
             self.last_delivery += 1;
-            self.store_delivery(
-                &id,
-                Delivery { number: self.last_delivery, notice, ..Delivery::default() },
-                wall,
-                rules,
-            );
+            self.store_delivery(&id, Delivery { number: self.last_delivery, notice, ..Delivery::default() }, wall);
         }
     }
 
@@ -161,23 +154,23 @@ impl Webhooks {
         }
     }
 
-    pub(crate) fn change(&mut self, change: &WebhookChange, clock: &Clock, rules: Rules) -> Result<Reply, Denial> {
+    pub(crate) fn change(&mut self, change: &WebhookChange, clock: &Clock) -> Result<Reply, Denial> {
         match change {
             WebhookChange::Put { webhook, rotate_secret } => {
-                self.put(webhook.clone(), *rotate_secret, None, clock.wall(), rules)
+                self.put(webhook.clone(), *rotate_secret, None, clock.wall())
             }
             WebhookChange::PutWithHeaders { webhook, rotate_secret, headers } => {
-                self.put(webhook.clone(), *rotate_secret, Some(headers.clone()), clock.wall(), rules)
+                self.put(webhook.clone(), *rotate_secret, Some(headers.clone()), clock.wall())
             }
             WebhookChange::Remove { id } => self.remove(id),
-            WebhookChange::Redeliver { id, number } => self.redeliver(id, *number, clock.wall(), rules),
+            WebhookChange::Redeliver { id, number } => self.redeliver(id, *number, clock.wall()),
             WebhookChange::RecordAttempt { id, number, attempts, result } => Ok(self
-                .record_delivery(id, *number, *attempts, (result, Retry::default()), clock, rules)
+                .record_delivery(id, *number, *attempts, (result, Retry::default()), clock)
                 .unwrap_or(Reply::Unchanged)),
-            WebhookChange::RecordFailure { id, number, attempts, result, retry } => Ok(self
-                .record_delivery(id, *number, *attempts, (result, *retry), clock, rules)
-                .unwrap_or(Reply::Unchanged)),
-            WebhookChange::RecordAlert(attempt) => Ok(self.record_alert(attempt, clock, rules)),
+            WebhookChange::RecordFailure { id, number, attempts, result, retry } => {
+                Ok(self.record_delivery(id, *number, *attempts, (result, *retry), clock).unwrap_or(Reply::Unchanged))
+            }
+            WebhookChange::RecordAlert(attempt) => Ok(self.record_alert(attempt, clock)),
         }
     }
 
@@ -187,7 +180,6 @@ impl Webhooks {
         rotate_secret: bool,
         headers: Option<Headers>,
         wall: u64,
-        rules: Rules,
     ) -> Result<Reply, Denial> {
         let known = self.rows.get(&webhook.id);
         if known.is_none() && self.rows.len() >= WEBHOOKS_MAX {
@@ -197,9 +189,7 @@ impl Webhooks {
             webhook.secret = known.webhook.secret.clone();
         }
         let mut endpoint = known.map(|row| row.endpoint.clone()).unwrap_or_default();
-        if rules.tracks_endpoints() {
-            endpoint.follow_change(known.map(|row| &row.webhook), &webhook, headers, wall);
-        }
+        endpoint.follow_change(known.map(|row| &row.webhook), &webhook, headers, wall);
         if known.is_some_and(|row| row.webhook == webhook && row.endpoint == endpoint) {
             return Ok(Reply::Unchanged);
         }
@@ -222,7 +212,7 @@ impl Webhooks {
         Ok(Reply::Done)
     }
 
-    fn redeliver(&mut self, id: &str, number: Option<u64>, wall: u64, rules: Rules) -> Result<Reply, Denial> {
+    fn redeliver(&mut self, id: &str, number: Option<u64>, wall: u64) -> Result<Reply, Denial> {
         self.find(id)?;
         let numbers = match number {
             Some(number) if self.find_delivery(id, number).is_none() => {
@@ -231,9 +221,7 @@ impl Webhooks {
             Some(number) => vec![number],
             None => self.list_delivery_numbers(id, &[DeliveryState::Pending, DeliveryState::Failed]),
         };
-        if rules.tracks_endpoints() {
-            self.rows.get_mut(&id.to_owned()).expect("it was found above").endpoint.resume();
-        }
+        self.rows.get_mut(&id.to_owned()).expect("it was found above").endpoint.resume();
         // An old alert would report a state that has passed.
         let has_orders = !self.find(id)?.webhook.is_for_alerts();
         for number in numbers.into_iter().filter(|_| has_orders) {
@@ -242,7 +230,6 @@ impl Webhooks {
                 id,
                 Delivery { state: DeliveryState::Pending, failures: 0, due_at: 0, ..delivery },
                 wall,
-                rules,
             );
         }
         Ok(Reply::Done)
@@ -255,13 +242,12 @@ impl Webhooks {
         attempts: u32,
         (result, retry): (&SendResult, Retry),
         clock: &Clock,
-        rules: Rules,
     ) -> Option<Reply> {
         self.find_delivery(id, number).filter(|d| d.state == DeliveryState::Pending && d.attempts == attempts)?;
         let mut delivery = self.take_delivery(id, number)?;
         delivery.record_attempt(result.clone(), clock.now());
         self.rows.get_mut(&id.to_owned())?.endpoint.postpone(&mut delivery, retry, clock.now());
-        self.store_delivery(id, delivery, clock.wall(), rules);
+        self.store_delivery(id, delivery, clock.wall());
         Some(Reply::Done)
     }
 
@@ -275,27 +261,22 @@ impl Webhooks {
         self.deliveries.rows.remove(&key)
     }
 
-    fn store_delivery(&mut self, id: &str, delivery: Delivery, wall: u64, rules: Rules) {
+    fn store_delivery(&mut self, id: &str, delivery: Delivery, wall: u64) {
         let state = delivery.state;
         let Some(row) = self.rows.get_mut(&id.to_owned()) else { return };
         row.counts[state as usize] += 1;
         self.deliveries.rows.insert((id.to_owned(), state, delivery.number), delivery);
         if row.counts[state as usize] > count_max(state) {
-            self.evict_delivery(id, state, wall, rules);
+            self.evict_delivery(id, state, wall);
         }
     }
 
-    fn evict_delivery(&mut self, id: &str, state: DeliveryState, wall: u64, rules: Rules) {
+    fn evict_delivery(&mut self, id: &str, state: DeliveryState, wall: u64) {
         let oldest = self.list_deliveries(id, state).next().map(|d| d.number);
         let evicted = oldest.and_then(|number| self.take_delivery(id, number));
         if let Some(delivery) = evicted.filter(|_| state == DeliveryState::Pending) {
-            let last = SendResult { wall, is_delivered: false, text: Message::from(Detail::QueueFull).store(rules) };
-            self.store_delivery(
-                id,
-                Delivery { state: DeliveryState::Failed, last: Some(last), ..delivery },
-                wall,
-                rules,
-            );
+            let last = SendResult { wall, is_delivered: false, text: Message::from(Detail::QueueFull).store() };
+            self.store_delivery(id, Delivery { state: DeliveryState::Failed, last: Some(last), ..delivery }, wall);
         }
     }
 }

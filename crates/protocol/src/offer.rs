@@ -112,7 +112,7 @@ impl Stock {
     /// Returns the amounts of counted ingredients that an item takes.
     pub fn sum_ingredients(&self, item: &Item) -> Amounts {
         let sum = |Consumption { uses, sizes, options }: &Consumption| {
-            Portions { uses, sizes, options }.sum_ingredients(item, true)
+            Portions { uses, sizes, options }.sum_ingredients(item)
         };
         self.recipes.get(&Id::from(&item.recipe)).map(sum).unwrap_or_default()
     }

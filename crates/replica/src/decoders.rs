@@ -176,7 +176,7 @@ static SNAPSHOT: LazyLock<Vec<u8>> = LazyLock::new(|| {
     let path = dir.path().join("s");
     let meta = SnapshotMeta { last_log_id: Some(log_id(7)), ..SnapshotMeta::default() };
     let file = File::create(&path).expect("the file can be created");
-    let mut writer = SnapshotWriter::new(file, "c", &meta, Rules::FIRST).expect("the file can be written");
+    let mut writer = SnapshotWriter::new(file, "c", &meta, Rules::OLDEST).expect("the file can be written");
     for n in 0..20u8 {
         writer.row(Part::State, &[b'o', n], &[n; 30]).expect("the file can be written");
     }

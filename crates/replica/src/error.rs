@@ -48,6 +48,25 @@ pub enum Error {
         /// The newest rules version that this replica may use.
         known: Rules,
     },
+    /// A log entry is from before `Rules::OLDEST`.
+    #[error(
+        "log entry {index} is from before rules version {oldest}, so this release can't apply it: take this replica out of the cluster, \
+         empty its data directory and let it join under a new node ID (docs/operate/replicas.md)",
+        oldest = Rules::OLDEST
+    )]
+    OlderRules { index: u64 },
+    /// The rows are from before `Rules::OLDEST`. Only `check_data` returns this.
+    #[error(
+        "the kitchen uses rules version {found}, so it can't cook while its nodes restart with this release one by one. Finish the upgrade \
+         to rules version {oldest} first, or restart all nodes at once, which converts their data (docs/operate/upgrades.md)",
+        oldest = Rules::OLDEST
+    )]
+    NeedsConversion { found: Rules },
+    /// A single node's data can't be converted.
+    #[error(
+        "the data in {path} can't be converted: {source}. The directory has a copy of it (docs/operate/upgrades.md)"
+    )]
+    Conversion { path: PathBuf, source: std::io::Error },
     /// openraft failed to start.
     #[error("raft did not start: {0}")]
     Raft(String),

@@ -1,9 +1,8 @@
 //! A kitchen's replicated log: openraft, with a RocksDB database for storage and HTTP between the replicas.
 //!
 //! Other layers use `RaftNode` to start a replica, propose commands, read the kitchen's state and watch for changes.
-//! Only this crate uses openraft and RocksDB. It applies commands without interpreting them, with two exceptions: it
-//! fills in the fields of `TakeCharge`, and it rejects a `RaiseRules` command for a rules version that this program
-//! does not support.
+//! Only this crate uses openraft and RocksDB. It applies commands without interpreting them, with two exceptions: it fills in the fields
+//! of `TakeCharge`, and it never applies an entry under a rules version that this program lacks (see `conversion`).
 //!
 //! Write path: `propose` → `group` → openraft → `log_store` (written) → `writer` (synced) → a majority of replicas →
 //! `state_machine` (applied in one batch) → reply.
@@ -16,6 +15,7 @@ pub mod backup;
 mod clock;
 mod codec;
 mod contact;
+mod conversion;
 mod elections;
 mod error;
 mod fatal;
@@ -39,6 +39,7 @@ mod decoders;
 
 pub use clock::{Anchor, ReplicatedClock, Stamp};
 pub use contact::{PeerClocks, REMOVED, is_removed};
+pub use conversion::check_data;
 pub use error::{Error, EventsError, MemberError, MissingResource, ProposeError, ReadError, TransferError};
 pub use fatal::EXIT_CODE;
 pub use membership::sideline::Sideline;

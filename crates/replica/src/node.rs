@@ -18,6 +18,7 @@ use brigade_net::task::Task;
 
 use super::clock::{Anchor, SleepGuard};
 use super::contact::{self, Contacts};
+use super::conversion;
 use super::elections::count_running_time;
 use super::error::{Error, EventsError};
 use super::fatal::Fatal;
@@ -102,7 +103,6 @@ impl RaftNode {
         };
         let (network, for_raft) = (network(), network());
         let raft = Raft::new(options.node_id, config, for_raft, log, state_machine).await.map_err(|e| failed(&e))?;
-        raft.runtime_config().elect(sidelines.own_status().is_none());
         let status = Arc::new(watch::Sender::new(Status::default()));
         Task::essential("raft-status", status::follow(raft.metrics(), status.clone(), fatal.clone())).spawn();
         let (store, writer) = (Mutex::new(Some(store)), Mutex::new(Some(writer)));
@@ -127,6 +127,11 @@ impl RaftNode {
             fatal,
         };
         let inner = Arc::new(inner);
+        if let Err(error) = conversion::start(&inner).await {
+            Self(inner).shutdown().await;
+            return Err(error);
+        }
+        inner.raft.runtime_config().elect(inner.sidelines.own_status().is_none());
         space::watch(&inner);
         last_resort::watch(&inner);
         crash::watch(&inner);
@@ -302,7 +307,7 @@ impl RaftNode {
         &self.0.rules
     }
 
-    /// Returns the release that a replica runs. None if the replica has not been heard, or runs a release before 0.3.0.
+    /// Returns the release that a replica runs. None if the replica has not been heard.
     pub fn find_release(&self, node: NodeId) -> Option<String> {
         self.0.rules.find_release(node)
     }

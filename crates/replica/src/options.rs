@@ -101,6 +101,8 @@ impl Options {
             max_in_snapshot_log_to_keep: self.log_keep,
             // Each purge is a DeleteRange and leaves a tombstone, so purge in large, infrequent batches.
             purge_batch_size: (self.snapshot_every / 2).max(1),
+            // `RaftNode::start` allows elections once a single node has been converted.
+            enable_elect: false,
             enable_pre_vote: Some(true),
             // A leader that restarts does not resume leadership. It must win an election like any other node.
             enable_leader_restore: Some(false),

@@ -10,7 +10,7 @@ use openraft::ReadPolicy;
 use openraft::errors::{ClientWriteError, ForwardReason, ForwardToLeader, LinearizableReadError, RaftError};
 use tokio::time::{Instant, sleep, timeout_at};
 
-use brigade_kitchen::{AuditContext, Command, Entry, Epoch, Event, Kitchen, Reply};
+use brigade_kitchen::{AuditContext, Command, Entry, Epoch, Event, Kitchen, Reply, Rules};
 
 use super::codec;
 use super::error::{ProposeError, ReadError};
@@ -104,11 +104,20 @@ impl RaftNode {
     ) -> Result<Proposed, ProposeError> {
         brigade_net::task::expect_wait(self.options().propose_limit);
         let limit = Instant::now() + self.options().propose_limit;
+        // A new kitchen's first entry sets its rules. A second one, from a concurrent call, changes nothing.
+        if self.with_kitchen(Kitchen::is_outdated) {
+            let command = Command::RaiseRules { to: Rules::OLDEST };
+            self.write_entry(Entry { at: 0, wall: 0, epoch: Some(Epoch(0)), asked: None, command }, limit).await?;
+        }
         let (needs, rules) = (command.since(), self.with_kitchen(Kitchen::rules));
         if needs > rules && self.is_leading() {
             return Err(ProposeError::RulesTooOld { needs, rules });
         }
-        let mut entry = Arc::new(Entry { at: 0, wall: 0, epoch, asked, command });
+        self.write_entry(Entry { at: 0, wall: 0, epoch, asked, command }, limit).await
+    }
+
+    async fn write_entry(&self, entry: Entry, limit: Instant) -> Result<Proposed, ProposeError> {
+        let mut entry = Arc::new(entry);
         let (bytes, bytes_max) = (codec::encoded_len(&*entry), Options::COMMAND_BYTES_MAX);
         if bytes > bytes_max {
             return Err(ProposeError::TooLarge { bytes, bytes_max });

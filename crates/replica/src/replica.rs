@@ -13,6 +13,7 @@ use brigade_kitchen::{Kitchen, Millis};
 use brigade_net::clock::boottime_ms;
 
 use super::clock::{Anchor, ReplicatedClock, Stamp};
+use super::conversion::Conversion;
 use super::types::Observed;
 
 /// How many entries an observer may fall behind before it must catch up from the ring buffer (`events_after`). A busy kitchen produces this
@@ -27,22 +28,29 @@ pub(crate) struct Replica {
     clock: Mutex<ReplicatedClock>,
     /// Index of the last entry in the log when this process started.
     last_log_at_start: Option<u64>,
+    pub conversion: Conversion,
 }
 
 impl Replica {
-    pub fn new(kitchen: Kitchen, applied: u64, last_log_at_start: Option<u64>) -> Self {
+    pub fn new(kitchen: Kitchen, applied: u64, last_log_at_start: Option<u64>, conversion: Conversion) -> Self {
         Self {
             clock: Mutex::new(ReplicatedClock::at_start(kitchen.now(), boottime_ms())),
             kitchen: RwLock::new(kitchen),
             applied: watch::Sender::new(applied),
             observers: broadcast::Sender::new(OBSERVERS_BEHIND_MAX),
             last_log_at_start,
+            conversion,
         }
     }
 
     /// Returns a read guard for the kitchen. No entry can be applied while the guard is held, so never hold it across an await.
     pub fn kitchen(&self) -> RwLockReadGuard<'_, Kitchen> {
         self.kitchen.read().expect("a panic during apply is fatal and ends the process")
+    }
+
+    /// Returns true while this replica has data from before `Rules::OLDEST`.
+    pub fn awaits_conversion(&self) -> bool {
+        !self.conversion.is_cut() && self.kitchen().is_outdated()
     }
 
     /// Runs `change` with exclusive access to the kitchen.

@@ -8,8 +8,8 @@ use brigade_kitchen::dish::Price;
 use brigade_kitchen::hours::{Hours, Period as Opening};
 use brigade_kitchen::orders::status_index::status_key;
 use brigade_kitchen::recipe::built_in_menu;
-use brigade_kitchen::rows::InMemory;
-use brigade_kitchen::{Command, Decision, DeviceKind, Kitchen, OrderStatus, PizzaState, Recipe, Rules};
+use brigade_kitchen::rows::{self, InMemory};
+use brigade_kitchen::{Command, Decision, DeviceKind, Kitchen, Meta, OrderStatus, PizzaState, Recipe, Rules};
 use brigade_report::{Period, Replay, Source, build_report, build_timeline, find_by_number, write_csv};
 use brigade_simulate::arrivals::{Rate, at_rate};
 use brigade_simulate::plan::Arrival;
@@ -78,6 +78,21 @@ impl<'a> Run<'a> {
         let incident = self.site.kitchen().incidents().find(|own| own.answer.is_none()).expect("staff are asked").id;
         let (actor, reason) = ("ann".to_owned(), "it was kept hot".to_owned());
         self.site.apply(Command::DecideIncident { incident, decision: Decision::HandOut, actor, reason });
+    }
+
+    /// Removes what these rules did not store, and upgrades the kitchen from there. The journal dates from version 9, and the rest from 10.
+    fn upgrade_from(&mut self, rules: Rules) {
+        let lacks = |key: &[u8], of_journal: &[u8], of_figures: &[u8]| {
+            of_figures.contains(&key[0]) || (rules < Rules(9) && of_journal.contains(&key[0]))
+        };
+        self.site.rewrite(|kitchen, archive| {
+            let mut state =
+                InMemory::from_iter(kitchen.rows().into_iter().filter(|(key, _)| !lacks(key, b"JAW", b"G")));
+            state.insert(rows::meta_key(), rows::encode(&Meta { rules, ..kitchen.meta() }));
+            *kitchen = Kitchen::from_rows(state).unwrap();
+            archive.retain(|key, _| !lacks(key, b"jv", b"hs"));
+        });
+        self.site.apply(Command::RaiseRules { to: Rules::NEWEST });
     }
 
     fn cancel(&mut self, id: &str) {
@@ -203,11 +218,11 @@ fn summary_compares_running_day_with_same_hours_of_last_week() {
 
 #[test]
 fn status_index_gains_orders_from_before_upgrade() {
-    let plan = Plan { rules: Rules(9), ..plan_days(5) };
+    let plan = plan_days(5);
     let mut run = Run::until(&plan, 12 * HOUR + 1_000);
     run.cancel("order-0");
     let mut run = run.go_on(4 * DAY);
-    run.site.apply(Command::RaiseRules { to: Rules::NEWEST });
+    run.upgrade_from(Rules(9));
     assert!(!run.site.kitchen().has_status_index());
     let mut run = run.go_on(5 * DAY);
     run.hand_out_late("order-1");
@@ -231,9 +246,9 @@ fn only_started_pizzas_are_waste_and_no_device_is_blamed_for_cancellation() {
 
 #[test]
 fn day_before_upgrade_has_its_counts_and_marks_the_rest_as_unknown() {
-    let plan = Plan { rules: Rules(8), ..plan_days(3) };
+    let plan = plan_days(3);
     let mut run = Run::until(&plan, DAY + 12 * HOUR + 30 * MINUTE);
-    run.site.apply(Command::RaiseRules { to: Rules::NEWEST });
+    run.upgrade_from(Rules(8));
     let run = run.go_on(3 * DAY - 1);
     for (day, is_known) in [("2027-01-04", false), ("2027-01-05", false), ("2027-01-06", true)] {
         let report = run.report(day);
@@ -333,17 +348,20 @@ impl Source for Counting<'_> {
 
 #[test]
 fn report_reads_about_as_many_rows_with_ten_times_the_history() {
-    for rules in [Rules(8), Rules::NEWEST] {
+    for is_upgraded in [true, false] {
         let [short, long] = [35, 350].map(|days| {
-            let plan = Plan { rules, omits_idle_entries: true, ..plan_days(days) };
-            let run = Run::until(&plan, days * DAY);
+            let plan = Plan { omits_idle_entries: true, ..plan_days(days) };
+            let mut run = Run::until(&plan, days * DAY);
+            if is_upgraded {
+                run.upgrade_from(Rules(8));
+            }
             let source = Counting(run.source(), Cell::new(0));
             let report = build_report(&source, &run.period("yesterday")).unwrap();
             assert!(report.devices[0].step_times[0].earlier_medians_ms.iter().all(Option::is_some));
             source.1.get()
         });
-        println!("rules version {rules}: {short} rows, and {long} with ten times the history");
-        assert!(2 * long <= 3 * short, "rules version {rules}: {short} rows, then {long}");
+        println!("upgraded {is_upgraded}: {short} rows, and {long} with ten times the history");
+        assert!(2 * long <= 3 * short, "upgraded {is_upgraded}: {short} rows, then {long}");
     }
 }
 

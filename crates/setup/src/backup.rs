@@ -169,7 +169,7 @@ fn back_up_directory(dir: &Path, to: &Path, end: Option<u64>) -> Result<Vec<Stri
     }
     // Lock the directory, so that no replica can write to it during the backup. This fails if a replica is using it.
     let _claimed = node::claim(dir).map_err(|error| Failure::Node(error.to_string()))?;
-    Ok(backup::of_directory_before(dir, to, end)?)
+    Ok(backup::of_directory(dir, to, end)?)
 }
 
 fn unless_missing(error: io::Error) -> io::Result<()> {

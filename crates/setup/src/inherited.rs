@@ -53,7 +53,7 @@ impl Inherited {
 
     /// Ignores the keys that are not shared, and writes the files that the others name. `voucher` is the hash in the code.
     pub fn adopt(settings: NodeSettings, home: &Home, consent: &Consent, voucher: Option<&str>) -> Result<Self> {
-        let known = select_inherited(settings, Rules::FIRST).into_iter();
+        let known = select_inherited(settings, Rules::OLDEST).into_iter();
         let mut values: BTreeMap<String, toml::Value> =
             known.filter_map(|(key, json)| Some((key, serde_json::from_str(&json).ok()?))).collect();
         let mut missing_files = Vec::new();

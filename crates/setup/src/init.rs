@@ -204,15 +204,12 @@ impl Args {
     }
 }
 
-/// A kitchen that `rules_max` keeps on early rules can't store this setting.
 async fn switch_restarts_on(node: &LocalNode) -> Result<()> {
     let attempt = async || {
         let cluster: Value = node.get(&format!("{}/v1/cluster", node.urls[0])).await?;
         ensure!(cluster["tenure"]["in_charge"] == true, "the node is not in charge yet");
-        if serde_json::from_value::<kitchen::Rules>(cluster["rules"].clone())?.shares_settings() {
-            let request = node.request(Method::PUT, &format!("{}/v1/upgrade/restarts", node.urls[0]))?;
-            read_response::<Value>(request.json(&json!({ "restarts": Restarts::AnyTime }))).await?;
-        }
+        let request = node.request(Method::PUT, &format!("{}/v1/upgrade/restarts", node.urls[0]))?;
+        read_response::<Value>(request.json(&json!({ "restarts": Restarts::AnyTime }))).await?;
         Ok(())
     };
     retry(PATIENCE, attempt).await.context(NOT_READY)

@@ -51,6 +51,11 @@ impl<'a> SteppedKitchen<'a> {
         &self.0.archive
     }
 
+    /// Changes the state and the archive without an entry, for example to those that an earlier release would have stored.
+    pub fn rewrite(&mut self, change: impl FnOnce(&mut Kitchen, &mut InMemory)) {
+        change(&mut self.0.kitchen, &mut self.0.archive);
+    }
+
     pub fn back_up(&self) -> Backup {
         Backup(self.0.kitchen.clone(), self.0.archive.clone())
     }

@@ -19,20 +19,18 @@ pub struct Portions<'a> {
 }
 
 impl Portions<'_> {
-    /// Returns the ingredient amounts for an item, rounded up. `is_exact` is false before rules version 8.
-    pub fn sum_ingredients(&self, item: &Item, is_exact: bool) -> Amounts {
+    /// Returns the ingredient amounts for an item, rounded up.
+    pub fn sum_ingredients(&self, item: &Item) -> Amounts {
         let size = item.size.as_ref().and_then(|id| self.sizes.get(id));
         let scale = |amount: u64, quarters: u64| {
             // An amount of 1 is a piece, such as a dough or a box. A larger pizza takes a larger piece, not more of them.
-            let pct = size.filter(|_| !is_exact || amount > 1).map_or(100, |size| u64::from(size.uses_pct));
+            let pct = size.filter(|_| amount > 1).map_or(100, |size| u64::from(size.uses_pct));
             (amount * quarters * pct).div_ceil(100 * WHOLE)
         };
         let mut sum: Amounts = self.uses.iter().map(|(id, amount)| (id.clone(), scale(*amount, WHOLE))).collect();
-        if is_exact {
-            sum.extend(size.into_iter().flat_map(|size| size.uses.clone()));
-            sum = sum.into_iter().map(|(id, amount)| self.deduct_omitted(item, id, amount, scale)).collect();
-            sum.retain(|_, amount| *amount > 0);
-        }
+        sum.extend(size.into_iter().flat_map(|size| size.uses.clone()));
+        sum = sum.into_iter().map(|(id, amount)| self.deduct_omitted(item, id, amount, scale)).collect();
+        sum.retain(|_, amount| *amount > 0);
         let added = item.options.iter().filter(|choice| choice.is_added());
         for (choice, option) in added.filter_map(|choice| Some((choice, self.options.get(&choice.id)?))) {
             for (id, amount) in &option.uses {

@@ -59,18 +59,18 @@ async fn api_and_backend_exchange_reject_dot_ids() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn old_objects_with_dot_ids_can_be_removed() {
-    let kitchen = Kitchen::under(Rules::SAFE_FOOD, 1, Options::open()).await;
-    let token = json!({ "id": "..", "name": "eve", "role": "viewer", "hash": hash("secret") });
+    let kitchen = Kitchen::without_menu(1).await;
+    let token = json!({ "id": "zz", "name": "eve", "role": "viewer", "hash": hash("secret") });
     let log = json!([
         { "put_recipe": { "recipe": built_in_menu()[0] } },
         { "add_token": { "new": token, "first": false, "actor": "eve" } },
-        { "place_order": { "id": "..", "items": ["margherita"], "priority": 0 } },
-        { "record_facts": { "device": "..", "boot": 1, "facts": facts(DeviceKind::Camera) } },
-        { "raise_rules": { "to": Rules::NEWEST } },
+        { "place_order": { "id": "zz", "items": ["margherita"], "priority": 0 } },
+        { "record_facts": { "device": "zz", "boot": 1, "facts": facts(DeviceKind::Camera) } },
     ]);
     for command in serde_json::from_value::<Vec<Command>>(log).unwrap() {
         kitchen.members[&1].node.propose(command, Some(Epoch(0))).await.unwrap();
     }
+    let kitchen = kitchen.restore_as_old(Rules(3), Options::open()).await;
     for [object, action] in [["tokens", "revoke"], ["orders", "cancel"], ["devices", "retire"]] {
         ctl(&kitchen.url(1, ""), &[object, action, "..", "--yes"]).await.unwrap();
     }

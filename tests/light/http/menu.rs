@@ -137,8 +137,8 @@ async fn backend_can_assign_order_with_options_and_remove_recipes() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn new_fields_are_refused_under_older_rules_version() {
-    let kitchen = Kitchen::under(Rules(5), 1, Options::open()).await;
-    kitchen.put("/v1/recipes/dish", build_dish()).await.problem(409, "rules-too-old");
-    kitchen.put("/v1/orders/a", json!({ "items": ["dish"], "note": "x" })).await.problem(409, "rules-too-old");
-    kitchen.post("/v1/ingredients/cheese/count", json!({ "level": 1 })).await.problem(409, "rules-too-old");
+    let kitchen = Kitchen::under(Rules::OLDEST, 1, Options::open()).await;
+    let mut settings = kitchen.get("/v1/settings").await.expect(StatusCode::OK);
+    settings["multi_door_ovens"] = json!(["oven1"]);
+    kitchen.put("/v1/settings", settings).await.problem(409, "rules-too-old");
 }

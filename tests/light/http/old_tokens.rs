@@ -1,7 +1,7 @@
 //! Tests the tokens of release 0.1.0, in which shops placed their orders with the `backend` role.
 
+use brigade::kitchen::Rules;
 use brigade::kitchen::recipe::built_in_menu;
-use brigade::kitchen::{Command, Rules};
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
@@ -14,13 +14,11 @@ async fn order(user: &User, id: &str) -> StatusCode {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn backend_token_from_before_shop_role_keeps_placing_orders() {
-    let site = Site::under(Rules::RETENTION).await;
-    let (old, viewer) = (site.add_user("old", "backend").await, site.add_user("wall", "viewer").await);
-    assert_eq!(order(&old, "during-upgrade").await, StatusCode::CREATED);
-
-    site.apply(Command::RaiseRules { to: Rules::NEWEST }).await;
+    let site = Site::open().await;
+    let (mut old, mut viewer) = (site.add_user("old", "backend").await, site.add_user("wall", "viewer").await);
+    let site = site.restore_as_old(Rules(2), &mut [&mut old, &mut viewer]).await;
     assert_eq!(order(&old, "after-upgrade").await, StatusCode::CREATED);
-    old.post("/v1/orders/during-upgrade/cancellation", json!({})).await.expect(StatusCode::OK);
+    old.post("/v1/orders/after-upgrade/cancellation", json!({})).await.expect(StatusCode::OK);
     old.ask("GET", "/v1/devices", Value::Null).await.problem(403, "forbidden");
     assert_eq!(order(&viewer, "viewer").await, StatusCode::FORBIDDEN);
     assert_eq!(order(&site.add_user("new", "backend").await, "new").await, StatusCode::FORBIDDEN);
@@ -28,8 +26,8 @@ async fn backend_token_from_before_shop_role_keeps_placing_orders() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn backend_token_from_after_shop_role_gains_no_rights() {
-    let site = Site::under(Rules::TIMED_ORDERS).await;
-    let backend = site.add_user("head-office", "backend").await;
-    site.apply(Command::RaiseRules { to: Rules::NEWEST }).await;
+    let site = Site::open().await;
+    let mut backend = site.add_user("head-office", "backend").await;
+    let _site = site.restore_as_old(Rules(7), &mut [&mut backend]).await;
     assert_eq!(order(&backend, "a").await, StatusCode::FORBIDDEN);
 }

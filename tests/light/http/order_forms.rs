@@ -1,6 +1,5 @@
 //! Tests that an order in an ordinary form gives the same result as the clean one.
 
-use brigade::kitchen::{Command, Rules};
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
@@ -50,13 +49,4 @@ async fn refusal_names_field_and_cause() {
         }
     }
     kitchen.get("/v1/food-safety?from=2027-03-14&to=2027-03-14").await.problem(400, "bad-query");
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn long_note_is_refused_until_all_replicas_can_apply_it() {
-    let kitchen = Kitchen::under(Rules(7), 1, brigade::http::access::Options::open()).await;
-    let recipe = brigade::kitchen::recipe::built_in_menu().remove(0);
-    kitchen.members[&1].node.propose(Command::PutRecipe { recipe }, None).await.unwrap();
-    let order = json!({ "items": [{ "recipe": "margherita", "note": "葱".repeat(170) }] });
-    assert!(kitchen.put("/v1/orders/a", order).await.text.contains("510 bytes"));
 }

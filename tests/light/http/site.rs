@@ -23,15 +23,18 @@ pub struct User {
 
 impl Site {
     pub async fn open() -> Self {
-        Self::under(Rules::NEWEST).await
-    }
-
-    pub async fn under(rules: Rules) -> Self {
-        let kitchen = Kitchen::under(rules, 1, closed()).await;
+        let kitchen = Kitchen::with_access(1, closed()).await;
         let site = Self { root: User { api: kitchen.url(1, ""), token: ADMIN.to_owned() }, kitchen };
         announce_devices(site.node()).await;
         site.apply(Command::PutRecipe { recipe: built_in_menu().remove(0) }).await;
         site
+    }
+
+    /// Restores the kitchen from a backup with the given rules, and points the users to it.
+    pub async fn restore_as_old(self, rules: Rules, users: &mut [&mut User]) -> Self {
+        let kitchen = self.kitchen.restore_as_old(rules, closed()).await;
+        users.iter_mut().for_each(|user| user.api = kitchen.url(1, ""));
+        Self { root: User { api: kitchen.url(1, ""), ..self.root }, kitchen }
     }
 
     pub fn node(&self) -> &RaftNode {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use brigade::http::{Api, ClusterInfo, Limits, Sources, access, serve};
 use brigade::kitchen::recipe::built_in_menu;
-use brigade::kitchen::{Command, Epoch, NodeId, Rules};
+use brigade::kitchen::{Command, NodeId, Rules};
 use brigade::leader;
 use brigade::leader::backend_sync::ChangeLimits;
 use brigade::raft::{Options, Peer, RaftNode, server};
@@ -43,7 +43,7 @@ impl Kitchen {
 
     /// Like `open`, but with longer timeouts. The replicas share the test's threads, so heavy work in one delays the others' heartbeats.
     pub async fn open_patient(size: u64) -> Self {
-        Self::add_menu(Self::with_timeouts(Rules::NEWEST, size, access::Options::open(), 8).await).await
+        Self::add_menu(Self::with_timeouts(Rules::NEWEST, size, access::Options::open(), 8, None).await).await
     }
 
     async fn add_menu(kitchen: Self) -> Self {
@@ -68,10 +68,27 @@ impl Kitchen {
 
     /// Like `with_access`, but with the given rules version.
     pub async fn under(rules: Rules, size: u64, access: access::Options) -> Self {
-        Self::with_timeouts(rules, size, access, 1).await
+        Self::with_timeouts(rules, size, access, 1, None).await
     }
 
-    async fn with_timeouts(rules: Rules, size: u64, access: access::Options, factor: u64) -> Self {
+    /// Restores this single node from a backup that is made to look like one with the given rules. Each ID `zz` in it becomes `..`.
+    pub async fn restore_as_old(self, rules: Rules, access: access::Options) -> Self {
+        let mut bytes = self.members[&1].node.back_up(Vec::new()).unwrap();
+        let encode_rules = |rules: Rules| [b"\xa5rules".as_slice(), &[rules.0 as u8]].concat();
+        replace_in_backup(&mut bytes, &encode_rules(Rules::NEWEST), &encode_rules(rules));
+        replace_in_backup(&mut bytes, b"\xa2zz", b"\xa2..");
+        let backup = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&backup, bytes).unwrap();
+        Self::with_timeouts(Rules::NEWEST, 1, access, 1, Some(backup.path())).await
+    }
+
+    async fn with_timeouts(
+        rules: Rules,
+        size: u64,
+        access: access::Options,
+        factor: u64,
+        backup: Option<&std::path::Path>,
+    ) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let mut sockets = BTreeMap::new();
         for id in 1..=size {
@@ -89,6 +106,9 @@ impl Kitchen {
             (options.heartbeat_ms, options.election_min_ms, options.election_max_ms) =
                 (100 * factor, 400 * factor, 800 * factor);
             options.propose_limit = Duration::from_secs(2 * factor);
+            if let Some(backup) = backup {
+                brigade::raft::backup::restore(backup, &options, None).unwrap();
+            }
             members.insert(id, start(options, peer, api, access.clone()).await);
         }
         for member in members.values() {
@@ -96,8 +116,9 @@ impl Kitchen {
         }
         let kitchen = Self { members, _dir: dir };
         let leader = kitchen.leader().await;
-        let rules = Command::RaiseRules { to: rules };
-        kitchen.members[&leader].node.propose(rules, Some(Epoch(0))).await.unwrap();
+        let node = &kitchen.members[&leader].node;
+        let epoch = node.with_kitchen(brigade::kitchen::Kitchen::epoch);
+        node.propose(Command::RaiseRules { to: rules }, Some(epoch)).await.unwrap();
         kitchen
     }
 
@@ -280,4 +301,18 @@ pub async fn send(request: reqwest::RequestBuilder) -> Answer {
 /// Polls `condition` until it returns a value. Panics after 30 s; `what` completes the message "timed out waiting for …".
 pub async fn wait_for<T>(what: &str, mut condition: impl FnMut() -> Option<T>) -> T {
     wait_within(Duration::from_secs(30), Duration::from_millis(5), what, async || condition()).await
+}
+
+/// Replaces bytes with as many others, and corrects the checksum of each frame.
+fn replace_in_backup(bytes: &mut [u8], from: &[u8], to: &[u8]) {
+    let mut rest = &mut bytes[8..];
+    while let Some((head, behind)) = rest.split_first_chunk_mut::<9>() {
+        let (payload, behind) = behind.split_at_mut(u32::from_le_bytes(head[1..5].try_into().unwrap()) as usize);
+        while let Some(at) = payload.windows(from.len()).position(|window| window == from) {
+            payload[at..at + to.len()].copy_from_slice(to);
+        }
+        let checksum = crc32fast::hash(&[&head[..1], payload].concat());
+        head[5..].copy_from_slice(&checksum.to_le_bytes());
+        rest = behind;
+    }
 }

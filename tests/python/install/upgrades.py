@@ -69,15 +69,14 @@ def nodes_check_a_new_program_and_restart_in_turn(network):
 
 
 def postponement_outlives_its_node_and_ends_with_a_kept_backup(network):
-    """Rules version 9 can store neither settings nor turns."""
-    network["box1"].environment["BRIGADE_RULES_MAX"] = "9"
+    network["box1"].environment["BRIGADE_RULES_MAX"] = "11"
     lost, *boxes = kitchen.open_boxes(network)
     for box in boxes:
         path = box.state / "node.toml"
         path.write_text(re.sub(r"(?m)^rules_max.*\n", "", path.read_text()))
         kitchen.restart(box).wait_for_output("Running in the foreground")
     for box in (lost, *boxes):
-        wait_for("the reminder", lambda box=box: "unfinished.rules_10" in list_causes(box))
+        wait_for("the reminder", lambda box=box: "unfinished.rules_12" in list_causes(box))
         assert "old_rules" not in list_causes(box)
     wait_for("the reason", lambda: "node 1 has rules_max" in boxes[0].fail("brigade ctl upgrade finish"))
     lost.destroy()
@@ -86,11 +85,11 @@ def postponement_outlives_its_node_and_ends_with_a_kept_backup(network):
     boxes.append(network["box4"])
     boxes[-1].serve(f"brigade join {invite(boxes[0], 'node')} --replace 1")
     read(boxes[0], "cluster transfer --to 4")
-    wait_for("the new node's reminder", lambda: "unfinished.rules_10" in list_causes(boxes[-1]))
+    wait_for("the new node's reminder", lambda: "unfinished.rules_12" in list_causes(boxes[-1]))
     wait_for("nothing but a decision", lambda: read(boxes[-1], "upgrade")["finish_waits_for"] is None)
-    assert read(boxes[0], "upgrade")["rules"] == 9
+    assert read(boxes[0], "upgrade")["rules"] == 11
 
     finished = read(boxes[0], "upgrade finish")
     assert finished["rules"] == finished["newest_rules"]
-    assert read(boxes[0], f"verify {finished['kept_backup']}")["rules"] == 9
-    assert boxes[-1].start("brigade doctor").prints("-rules9.backup")
+    assert read(boxes[0], f"verify {finished['kept_backup']}")["rules"] == 11
+    assert boxes[-1].start("brigade doctor").prints("-rules11.backup")

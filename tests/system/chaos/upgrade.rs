@@ -13,19 +13,17 @@ use serde_json::json;
 
 use crate::chaos::harness::{Brokers, Plan, TestKitchen};
 
-/// The second-newest rules version.
-const PREVIOUS: u32 = Rules::NEWEST.0 - 1;
-
-/// Rules version of the previous release. That release does not support the request sent by `send_new_request`.
-const RELEASED: u32 = Rules::SAFE_FOOD.0 - 1;
+/// Rules version of the previous release, which does not support the request sent by `send_new_request`.
+const RELEASED: u32 = Rules::OLDEST.0;
 
 fn rules_version(kitchen: &TestKitchen) -> u64 {
     kitchen.wait_for("a replica reports its rules version", |d| d.get("/v1/cluster")?["rules"].as_u64())
 }
 
-/// Sends a request that requires a rules version above `RELEASED`. It changes nothing, because the device does not exist.
+/// Sends a request that requires a rules version above `RELEASED`. It changes nothing, because the incident does not exist.
 fn send_new_request(kitchen: &TestKitchen) -> (u16, String) {
-    let reply = kitchen.send(Method::POST, kitchen.leader(), "/v1/devices/nobody/heat-off", &json!({}));
+    let decision = json!({ "decision": "keep", "actor": "ann", "reason": "as before" });
+    let reply = kitchen.send(Method::POST, kitchen.leader(), "/v1/incidents/999999/decision", &decision);
     (reply.status, reply.problem())
 }
 
@@ -50,15 +48,14 @@ fn rolling_upgrade_activates_new_rules_version_without_losing_orders() {
         members.into_iter().find(|m| m["node"] == leader)?["rules"].as_u64()
     });
     assert_eq!(old, u64::from(RELEASED), "the old node must be listed with its rules version");
-    // A real older release may not have this route at all.
-    let response = send_new_request(&kitchen);
-    if std::env::var_os("CHAOS_OLD_PROGRAM").is_none() || response != (404, "unknown-route".to_owned()) {
-        assert_eq!(response, (409, "rules-too-old".to_owned()));
+    // A real older release can't read the request at all.
+    if std::env::var_os("CHAOS_OLD_PROGRAM").is_none() {
+        assert_eq!(send_new_request(&kitchen), (409, "rules-too-old".to_owned()));
     }
     kitchen.upgrade(leader);
     kitchen.order(1);
     kitchen.wait_until("the newest rules version is active", |d| rules_version(d) == u64::from(Rules::NEWEST.0));
-    kitchen.wait_until("the new request is supported", |d| send_new_request(d).1 == "unknown-device");
+    kitchen.wait_until("the new request is supported", |d| send_new_request(d).1 == "unknown-incident");
     kitchen.order(1);
     // The new rules version is part of the replicated state, so it stays active no matter which node takes charge.
     let leader = kitchen.leader();
@@ -97,7 +94,7 @@ fn downgraded_binary_refuses_to_start() {
     let mut kitchen = TestKitchen::with_orders(&Plan::default(), 1);
     kitchen.wait_until("the newest rules version is active", |d| rules_version(d) == u64::from(Rules::NEWEST.0));
     let follower = kitchen.followers()[0];
-    let (code, said) = kitchen.downgrade(follower, PREVIOUS);
+    let (code, said) = kitchen.downgrade(follower, RELEASED);
     assert_eq!(code, 70, "{said}");
     assert!(said.contains(&format!("uses rules version {}", Rules::NEWEST)), "{said}");
     kitchen.upgrade(follower);

@@ -3,6 +3,7 @@
 use std::fs::File;
 use std::path::Path;
 
+use brigade::kitchen::Rules;
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
@@ -30,7 +31,7 @@ fn cook_in_directory_of(release: &Path) {
     let data = dir.path().join("data");
     let archive = File::open(release.join("data.tar.gz")).expect("the archived data directory exists");
     tar::Archive::new(GzDecoder::new(archive)).unpack(&data).expect("the archive can be unpacked");
-    let kitchen = Kitchen::open_with(|node| node.data_dir = data).with_devices();
+    let kitchen = Kitchen::open_with(|node| node.data_dir = data.clone()).with_devices();
     wait_for("the old orders to be READY", || {
         confirm_overdue_orders(&kitchen);
         let is_ready = |order: &str| kitchen.get(&format!("/v1/orders/{order}")).body["status"] == "READY";
@@ -41,7 +42,15 @@ fn cook_in_directory_of(release: &Path) {
     let records = kitchen.get("/v1/food-safety").body;
     assert!(records["items"].as_array().is_some_and(|items| items.len() >= 6), "{records}");
     let rules = kitchen.get("/v1/cluster").body["rules"].clone();
-    assert_eq!(rules, brigade::kitchen::Rules::NEWEST.0, "a single node must switch to the newest rules version");
+    assert_eq!(rules, Rules::NEWEST.0, "a single node must switch to the newest rules version");
+    let version = release.file_name().and_then(|name| name.to_str()?.parse().ok()).map(Rules).expect("it is a number");
+    let list_names = |dir: &Path| Vec::from_iter(dir.read_dir().expect("it exists").flatten().map(|it| it.file_name()));
+    let copies = list_names(&data).into_iter().filter(|name| name.to_string_lossy().starts_with("rules"));
+    assert_eq!(copies.count(), usize::from(version < Rules::OLDEST), "copies of {}", release.display());
+    // These logs are too short for a regular snapshot, and a new node must not be sent their first entries.
+    if version < Rules::NEWEST {
+        wait_for("a snapshot", || list_names(&data.join("snapshots")).pop());
+    }
 }
 
 /// Confirms the open orders, which have become overdue since the directory was archived.
@@ -58,7 +67,7 @@ fn confirm_overdue_orders(kitchen: &Kitchen) {
 #[test]
 #[ignore = "not a test: creates the golden data directory for a new release; see docs/develop/rules-versions.md"]
 fn create_data_directory_for_this_release() {
-    let newest = brigade::kitchen::Rules::NEWEST.to_string();
+    let newest = Rules::NEWEST.to_string();
     let release = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/releases").join(newest);
     let path = release.join("data.tar.gz");
     assert!(!path.exists(), "{} exists, and must not be changed", path.display());

@@ -1,12 +1,12 @@
-//! Tests that the current program can read the logs and data directories of every release, and computes the same state from them.
+//! Tests that the current program opens the data of every release, and computes the same state as the previous one.
 //!
-//! The files of each release are in `tests/golden/releases/N/`, where N is the release's rules version: `log-SEED.gz` is a run of the
-//! simulation, `log-script.gz` is the scripted day, `states-*.txt` contains their hashes, and `data.tar.gz` is the data directory of a
-//! replica. docs/develop/rules-versions.md describes when and how to create these files. They are never changed.
+//! The files of each release are in `tests/golden/releases/N/` and `migrations/N/`, where N is the release's rules version. docs/develop/rules-versions.md
+//! describes them. They are never changed.
 
 mod coverage;
 mod directory;
 mod log;
+mod migration;
 
 use brigade_testkit::process;
 use std::path::{Path, PathBuf};
@@ -23,6 +23,11 @@ fn releases() -> Vec<PathBuf> {
         .collect();
     found.sort();
     found.into_iter().map(|(_, path)| path).collect()
+}
+
+/// Returns the folder with the files that show how a release's data is taken over.
+fn find_migrations(release: &Path) -> PathBuf {
+    release.with_file_name("../migrations").join(release.file_name().expect("a release has a number"))
 }
 
 #[test]

@@ -137,20 +137,6 @@ fn cloned_cluster_never_contacts_backend() {
     wait_for("a request to the backend", || backend.accept().ok());
 }
 
-/// If a cluster has no ID, the devices compare only epochs, as older firmware does.
-#[test]
-fn cluster_without_id_keeps_devices_and_receives_id_on_upgrade() {
-    let mut production = Kitchen::open_with(|node| node.more.insert_str(0, "rules_max = 4\n")).with_devices();
-    let copy = production.open_copy();
-    copy.wait_for_incident("no ID, node 1");
-    production.node.more = production.node.more.replace("rules_max = 4", "");
-    production.restart_with("");
-    production.wait_for_incident(&copy.read_id());
-    production.cook("dinner");
-    assert_ne!(production.read_id(), copy.read_id());
-    copy.assert_silent();
-}
-
 #[test]
 fn restored_backup_does_not_take_devices_from_running_original() {
     let production = Kitchen::open().with_bound_devices();

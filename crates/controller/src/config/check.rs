@@ -139,9 +139,10 @@ fn values(config: &Config, faults: &mut Vec<Error>) {
             format!("incarnation is {incarnation}: use 1 to {INCARNATION_MAX}"),
         ),
         (
-            config.rules_max.is_none_or(|rules| (1..=newest.0).contains(&rules)),
+            config.rules_max.is_none_or(|rules| (Rules::OLDEST.0..=newest.0).contains(&rules)),
             format!(
-                "rules_max: use 1 to {newest}, or remove it to allow all rules versions that this release supports"
+                "rules_max: use {} or {newest}, or remove it to allow both rules versions that this release supports",
+                Rules::OLDEST
             ),
         ),
     ];
@@ -183,11 +184,7 @@ fn menu(config: &Config, faults: &mut Vec<Error>) {
     let refused = |refusal: Refusal| Error::Value(refusal.to_string());
     faults.extend(recipes.iter().filter_map(|recipe| Recipe::check(recipe).err()).map(refused));
     let fault = |recipe: &Recipe| recipe.check_texts().err().map(|why| format!("menu.recipes: {}: {why}", recipe.id));
-    // Validate text fields only in recipes that use the newer menu features. Earlier releases accepted control characters in the
-    // configuration file, and those files must still load.
-    faults.extend(
-        recipes.iter().filter(|r| r.since() >= brigade_kitchen::Rules::MENU).filter_map(fault).map(Error::Value),
-    );
+    faults.extend(recipes.iter().filter_map(fault).map(Error::Value));
 }
 
 /// Returns the address on which a node listens: `chosen` if it is set, otherwise the advertised address.

@@ -10,8 +10,8 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::{sleep, timeout};
 use tracing::{debug, info, warn};
 
+use brigade_kitchen::Command;
 use brigade_kitchen::enrolment::{EnrolmentChange, Member, NewMember};
-use brigade_kitchen::{Command, Kitchen, Rules};
 use brigade_replica::{MemberError, Peer, RaftNode};
 
 use super::{keys, logins, timers};
@@ -40,7 +40,6 @@ impl Roster {
                 may_found = std::fs::remove_file(dir.join(keys::FOUNDER)).is_err();
             }
             if self.node.is_leading()
-                && self.node.with_kitchen(Kitchen::rules) >= Rules::ENROLMENT
                 && let Err(error) = self.reconcile(dir).await
             {
                 debug!("The membership will be checked again: {error:#}");

@@ -64,10 +64,6 @@ pub struct Memory {
     pub unsettled: BTreeSet<DeviceId>,
     /// The `facts` message that the kitchen refused from each device. Refused facts are not proposed again.
     pub refused: BTreeMap<DeviceId, Facts>,
-    /// True once this node has warned in its log that a conveyor oven requires a newer rules version.
-    pub has_deferred_conveyor: bool,
-    /// The same for a device with a layout.
-    pub has_deferred_layout: bool,
     /// Last proposed report from each device.
     pub reports: BTreeMap<DeviceId, Report>,
     /// Boot ID and connection number of each device's current connection. Used to recognize a stale MQTT will message, which belongs to an

@@ -4,9 +4,7 @@
 use brigade_kitchen::device::actions_of;
 use brigade_kitchen::recipe::built_in_menu;
 use brigade_kitchen::rows::InMemory;
-use brigade_kitchen::{
-    Ages, AttemptState, Command, DeviceId, Entry, Epoch, Kitchen, Life, Millis, NewOrder, Report, Rules,
-};
+use brigade_kitchen::{Ages, AttemptState, Command, DeviceId, Entry, Epoch, Kitchen, Life, Millis, NewOrder, Report};
 use brigade_protocol as protocol;
 use brigade_protocol::{
     Action, ActionFacts, CancelClass, Conn, ConnState, DeviceKind, Facts, Fence, Heartbeat, Id, Leaf, Mode, Op,
@@ -508,11 +506,10 @@ fn finish_task(scene: &Scene, up_ms: Option<(Millis, Millis)>) -> protocol::Task
     }
 }
 
-/// Returns the `Ages` computed for a finished task under rules version `SAFE_FOOD`. `up_ms` is the device's uptime when the task started
+/// Returns the `Ages` computed for a finished task. `up_ms` is the device's uptime when the task started
 /// and when it ended, or None if the device did not report these times.
 fn ages_of(up_ms: Option<(Millis, Millis)>) -> Option<Ages> {
     let mut scene = Scene::new();
-    scene.apply_in_tenure(Command::RaiseRules { to: Rules::SAFE_FOOD });
     let beat = |rev, up_ms| Heartbeat { boot: BOOT, seq: 1, rev, up_ms };
     scene.memory.note_pulse(&robot(), &beat(1, 90_000), 0, 1_000);
     // The state is read at 2,000 ms, when the device has been up for 91,000 ms.
@@ -547,23 +544,19 @@ fn devices_get_full_timeout_after_broker_outage() {
 #[test]
 fn oven_temperature_is_recorded_only_if_it_matters() {
     let mut scene = Scene::new();
-    let mut is_recorded = |rev: u64, celsius: f64, rules: Rules| {
-        scene.apply_in_tenure(Command::RaiseRules { to: rules });
+    let mut is_recorded = |rev: u64, celsius: f64| {
         let telem = serde_json::json!({ "ActualTemperature": celsius }).as_object().cloned();
         let state = State { telem, ..scene.state(rev) };
         matches!(scene.read("oven1", Leaf::State, &state, false), MessageAction::Record(_))
     };
-    assert!(!is_recorded(2, 21.0, Rules(7)), "older replicas would drop the field");
     let readings = [110.0, 119.9, 120.0, 125.0, 130.0, 130.4].into_iter().zip(3..);
-    let recorded: Vec<bool> =
-        readings.map(|(celsius, rev)| is_recorded(rev, celsius, Rules::BAKE_TEMPERATURES)).collect();
+    let recorded: Vec<bool> = readings.map(|(celsius, rev)| is_recorded(rev, celsius)).collect();
     assert_eq!(recorded, [true, false, true, false, true, false]);
 }
 
 #[test]
 fn observation_is_recorded_as_unsure_unless_it_names_its_pizza() {
     let mut scene = Scene::new();
-    scene.apply_in_tenure(Command::RaiseRules { to: Rules::OBSERVATIONS });
     let (device, camera) = ("cam1".parse().expect("a valid ID"), intake::to_facts(&facts(DeviceKind::Camera)));
     scene.apply_in_tenure(Command::RecordFacts { device, boot: BOOT, facts: camera });
     let pizza = scene.kitchen.pizzas().next().expect("an order is open").id;

@@ -26,8 +26,8 @@ pub(super) async fn run(node: RaftNode, own_days: u64) {
     let mut last_pass = None;
     loop {
         sleep(POLL).await;
-        let chain_days = node.with_kitchen(|k| k.rules().erases_guests().then(|| k.guest_retention().chain_keep_days));
-        let days = chain_days.and_then(|chain| [own_days, chain].into_iter().filter(|days| *days > 0).min());
+        let chain_days = node.with_kitchen(|k| k.guest_retention().chain_keep_days);
+        let days = [own_days, chain_days].into_iter().filter(|days| *days > 0).min();
         let Some(days) = days.filter(|_| node.is_leading()) else { continue };
         let wall = node.agreed_wall_ms();
         let pass = Some((days, wall / HOUR_MS, node.with_kitchen(|kitchen| kitchen.epoch())));

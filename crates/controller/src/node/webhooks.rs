@@ -61,9 +61,7 @@ impl Queue for ReplicatedQueue {
     }
 
     async fn record_failure(&self, job: &Job, result: SendResult, retry: Retry) -> Result<()> {
-        if !self.0.with_kitchen(|kitchen| kitchen.rules().tracks_endpoints())
-            || self.find_endpoint(job).await?.is_none()
-        {
+        if self.find_endpoint(job).await?.is_none() {
             return self.record_result(job, result).await;
         }
         let (id, number, attempts) = (job.webhook.id.clone(), job.delivery.number, job.delivery.attempts);

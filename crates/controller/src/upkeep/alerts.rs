@@ -24,11 +24,6 @@ pub(crate) fn to_receiver(row: &WebhookRow) -> Receiver {
     (row.webhook.clone(), row.endpoint.clone())
 }
 
-/// Returns true if this node can store attempts in the log, as far as it knows.
-pub(crate) fn may_record(node: &RaftNode) -> bool {
-    node.is_leading() && node.with_kitchen(|kitchen| kitchen.rules().records_alerts())
-}
-
 /// Returns true once the attempt is stored. `is_last` is true if a failure is not retried.
 pub(crate) async fn record_attempt(node: &RaftNode, attempt: &Attempt, is_last: bool) -> bool {
     let Attempt { receiver: (webhook, endpoint), notice, result, retry, .. } = attempt.clone();
@@ -44,7 +39,7 @@ pub(crate) async fn test_here(node: &RaftNode, sender: &Sender) -> Result<(), St
     let _ = tokio::time::timeout(MARGIN, node.read_barrier()).await;
     let alert = Alert::test_from(&node.options().cluster, &format!("node {}", node.node_id()));
     let attempts = alert.try_once(sender, list_rows(node).iter().map(to_receiver).collect()).await;
-    if may_record(node) {
+    if node.is_leading() {
         futures::future::join_all(attempts.iter().map(|attempt| record_attempt(node, attempt, true))).await;
     }
     describe_failures(&list_failures(&attempts)).map_or(Ok(()), Err)

@@ -37,8 +37,6 @@ use crate::leader::Status;
 const REPORT_PATH: &str = "/upkeep";
 const BACKUP_PATH: &str = "/upkeep/backup";
 const TEST_PATH: &str = "/upkeep/alert-test";
-/// Nodes of release 0.4.0 ask here for the time of the newest copy.
-const COPY_PATH: &str = "/backup-copy";
 
 const ASK_EVERY: Duration = Duration::from_secs(2);
 const ASK_TIMEOUT: Duration = Duration::from_secs(3);
@@ -91,7 +89,7 @@ impl Upkeep {
         dialer: Dialer,
         status: Arc<watch::Sender<Status>>,
     ) -> Arc<Self> {
-        status.send_modify(|status| status.allowed_rules = Some(Rules::FIRST));
+        status.send_modify(|status| status.allowed_rules = Some(Rules::OLDEST));
         Arc::new(Self {
             upgrade: upgrade::State::load(&config.data_dir),
             settings: config.list_shared_settings(),
@@ -109,10 +107,9 @@ impl Upkeep {
 
     /// Returns the routes on the peer port.
     pub fn route(self: &Arc<Self>) -> Router {
-        let [reporting, copying, requesting, testing, granting] = [(); 5].map(|()| self.clone());
+        let [reporting, requesting, testing, granting] = [(); 4].map(|()| self.clone());
         Router::new()
             .route(REPORT_PATH, get(async move || Json(reporting.write_report())))
-            .route(COPY_PATH, get(async move || Json(copying.backups.borrow().copy.as_ref().map(|copy| copy.wall))))
             .route(
                 BACKUP_PATH,
                 post(async move |Json(number): Json<u64>| Json(requesting.request.fetch_max(number, Relaxed))),
@@ -198,10 +195,7 @@ impl Upkeep {
 
     /// The leader stores each node's settings, so that they outlive the node.
     async fn record_settings(&self) {
-        if self.config.enrolment.is_none()
-            || !self.node.is_leading()
-            || !self.node.with_kitchen(|k| k.rules().shares_settings())
-        {
+        if self.config.enrolment.is_none() || !self.node.is_leading() {
             return;
         }
         for Member { node, report, .. } in self.list_members().into_iter().filter(|member| member.is_responding) {

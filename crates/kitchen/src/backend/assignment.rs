@@ -59,29 +59,29 @@ pub struct AssignedOrder {
     pub assignment: u64,
     /// One item per pizza.
     pub items: Vec<Item>,
-    /// The guest's note for the whole order. Since rules version 6.
+    /// The guest's note for the whole order.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub note: String,
     /// Orders with a higher priority go first.
     pub priority: i8,
     /// Promised completion time, in milliseconds from now.
     pub promise_ms: Millis,
-    /// The order's display number, guest name and reference. Since rules version 6.
+    /// The order's display number, guest name and reference.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub ticket: crate::Ticket,
-    /// Requested ready time of a scheduled order, in milliseconds since 1970. Since rules version 6.
+    /// Requested ready time of a scheduled order, in milliseconds since 1970.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub ready_wall: Option<u64>,
-    /// How late the order already is. Since rules version 8.
+    /// How late the order already is.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub late_ms: Millis,
-    /// Opaque text that the backend asks for if its database forgets the order. Since rules version 8.
+    /// Opaque text that the backend asks for if its database forgets the order.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub receipt: String,
-    /// The guest's allergy. Since rules version 10.
+    /// The guest's allergy.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub allergy: crate::allergens::Allergy,
-    /// The destination, and the guest's phone number. Since rules version 11.
+    /// The destination, and the guest's phone number.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub handover: crate::handover::Handover,
     /// True if the backend took the order from a backup of its database. Since rules version 12.

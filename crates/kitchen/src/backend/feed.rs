@@ -37,14 +37,13 @@ pub enum News {
         status: OrderStatus,
         /// Reason for the cancellation, return or failure. Use `render_text` to read it.
         reason: Option<String>,
-        /// Since rules version 8.
         #[serde(default, skip_serializing_if = "crate::is_zero")]
         daily_number: u32,
-        /// True if the order was READY, and is in progress again. Since rules version 8.
+        /// True if the order was READY, and is in progress again.
         #[serde(default, skip_serializing_if = "crate::is_zero")]
         is_reopened: bool,
     },
-    /// The items of a backend order have changed, or a change was refused. Since rules version 6.
+    /// The items of a backend order have changed, or a change was refused.
     Items {
         order: OrderId,
         assignment: u64,
@@ -54,10 +53,10 @@ pub enum News {
         answered: u64,
         /// Reason why the change was refused. Use `render_text` to read it.
         refusal: Option<String>,
-        /// The order's note, labels and time. Since rules version 8.
+        /// The order's note, labels and time.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         details: Option<Box<crate::ticket::OrderDetails>>,
-        /// The guest's allergy. Since rules version 10.
+        /// The guest's allergy.
         #[serde(default, skip_serializing_if = "crate::is_zero")]
         allergy: crate::allergens::Allergy,
     },
@@ -76,7 +75,7 @@ pub enum News {
         /// Length of the failure window, in milliseconds.
         within_ms: Millis,
     },
-    /// The guest of a backend order has been erased on request. Since rules version 11.
+    /// The guest of a backend order has been erased on request.
     Erased {
         order: OrderId,
         /// The exchange has no outcome of this kind, so it sends one that repeats the kitchen's status.

@@ -1,5 +1,5 @@
 //! Keeps the recipes and settings that the backend's configuration has replaced, so that a rollback can bring them back. The backend can't
-//! do this alone, because it does not know the kitchen's own values. Since rules version 8.
+//! do this alone, because it does not know the kitchen's own values.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};

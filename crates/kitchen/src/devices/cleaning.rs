@@ -1,4 +1,4 @@
-//! Has robots and ovens cleaned after a set time in use. Since rules version 8.
+//! Has robots and ovens cleaned after a set time in use.
 //!
 //! The time counts from the first task after the last cleaning, because residue ages whether or not the device works. One device at a time
 //! is drained before staff are asked. The last working device of a stage is not drained, because that would stop the line.

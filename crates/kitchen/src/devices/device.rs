@@ -36,16 +36,15 @@ pub struct Facts {
     /// during this period.
     #[serde(default)]
     pub orphan_ms: Millis,
-    /// Belt of a conveyor oven. Since rules version 5.
+    /// Belt of a conveyor oven.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub conveyor: Option<Conveyor>,
-    /// Since rules version 8.
     #[serde(default, skip_serializing_if = "Layout::is_plain")]
     pub layout: Layout,
-    /// Present if the robot can be sent home. Since rules version 10.
+    /// Present if the robot can be sent home.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub home: Option<crate::HomeFact>,
-    /// True if a cancellation stops a transfer that has started. Since rules version 10.
+    /// True if a cancellation stops a transfer that has started.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub aborts_transfers: bool,
 }
@@ -192,21 +191,21 @@ pub struct LaneState {
     pub busy: BTreeSet<AttemptId>,
     /// ID of the incident that is blocking the lane. The lane stays blocked until it is cleared by hand.
     pub blocked: Option<u64>,
-    /// Progress of this lane's pizza, if the device is a conveyor. Since rules version 5.
+    /// Progress of this lane's pizza, if the device is a conveyor.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ride: Option<Ride>,
-    /// On a topping line, the kitchen time at which this lane's latest pizza was started. Since rules version 8.
+    /// On a topping line, the kitchen time at which this lane's latest pizza was started.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub entered_at: Millis,
-    /// The pizza that an object without a name in this lane is taken for. Since rules version 11.
+    /// The pizza that an object without a name in this lane is taken for.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recalled: Option<PizzaId>,
-    /// The tries to discard the lane's latest discarded pizza. Since rules version 11.
+    /// The tries to discard the lane's latest discarded pizza.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub discards: Option<DiscardTries>,
 }
 
-/// A robot's own word about its position, while it stands still. Since rules version 11.
+/// A robot's own word about its position, while it stands still.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
@@ -266,45 +265,45 @@ pub struct Device {
     /// Number of refusals since the last success.
     #[serde(default)]
     pub refusals: u32,
-    /// True if the device has rebooted but its hardware may still be executing instructions from before the reboot. Since rules version 3.
+    /// True if the device has rebooted but its hardware may still be executing instructions from before the reboot.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub starts_up: bool,
-    /// Reason why the device is considered lost even though it sends heartbeats. Since rules version 5.
+    /// Reason why the device is considered lost even though it sends heartbeats.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uncontrolled: Option<crate::Uncontrolled>,
-    /// Earliest kitchen time at which the next pizza may enter a topping line, or the first row of a conveyor. Since rules version 5.
+    /// Earliest kitchen time at which the next pizza may enter a topping line, or the first row of a conveyor.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub entry_free_at: Millis,
-    /// Hopper levels reported by the device. Since rules version 6.
+    /// Hopper levels reported by the device.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub hoppers: crate::dish::Amounts,
-    /// Temperature that an oven has reported for its chamber, in degrees Celsius. Since rules version 8.
+    /// Temperature that an oven has reported for its chamber, in degrees Celsius.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub chamber_c: Option<i32>,
-    /// Kitchen time since which an oven has been too cold for every recipe. Since rules version 8.
+    /// Kitchen time since which an oven has been too cold for every recipe.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub preheating_since: Option<Millis>,
     /// Kitchen time since which an oven that had a temperature has reported none. Since rules version 12.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unmeasured_since: Option<Millis>,
-    /// The device's own words about its last failed task, until it completes a step of a pizza. Since rules version 10.
+    /// The device's own words about its last failed task, until it completes a step of a pizza.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub complaint: String,
-    /// None while the device is clean, or needs no cleaning. Since rules version 8.
+    /// None while the device is clean, or needs no cleaning.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cleaning: Option<super::cleaning::Cleaning>,
-    /// Like `entry_free_at`, for the other rows of a conveyor. Since rules version 8.
+    /// Like `entry_free_at`, for the other rows of a conveyor.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub rows_free_at: BTreeMap<u8, Millis>,
-    /// True until the device has answered the instruction that ends its hold. Since rules version 8.
+    /// True until the device has answered the instruction that ends its hold.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub awaits_resume: bool,
-    /// Selected program of an oven that has several, if it is known. Since rules version 8.
+    /// Selected program of an oven that has several, if it is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub program: Option<super::ovens::programs::Program>,
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub position: Position,
-    /// Kitchen time at which a pizza last fell off a conveyor. Since rules version 11.
+    /// Kitchen time at which a pizza last fell off a conveyor.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub last_fall_at: Millis,
     /// True for an arm that waits for a person's all-clear, and for an oven that is switched off until then. Since rules version 12.

@@ -7,7 +7,7 @@ use crate::ids::DeviceId;
 use crate::message::{Denial, DeviceReason, Hint};
 use crate::outbox::Op;
 use crate::refusal::Refusal;
-use crate::{Action, AuditContext, HoldTarget, Kitchen, Rules, work};
+use crate::{Action, AuditContext, HoldTarget, Kitchen, work};
 
 pub(crate) fn direct_device(
     kitchen: &mut Kitchen,
@@ -19,7 +19,7 @@ pub(crate) fn direct_device(
     let Some(device) = kitchen.devices.get(id) else {
         return Err(Refusal::UnknownDevice { device: id.clone() }.into());
     };
-    check(device, directive, kitchen.rules())?;
+    check(device, directive)?;
     let before = device.clone();
     let target = HoldTarget::Device(id.clone());
     if directive == Directive::Resume && kitchen.holds.leave_shared(&target, caller) {
@@ -119,9 +119,7 @@ pub(crate) fn confirm_resume(kitchen: &mut Kitchen, id: &DeviceId) {
 }
 
 fn set_awaits_resume(kitchen: &mut Kitchen, id: &DeviceId, awaits_resume: bool) {
-    if kitchen.rules().repeats_resumes()
-        && let Some(device) = kitchen.devices.get_mut(id)
-    {
+    if let Some(device) = kitchen.devices.get_mut(id) {
         device.awaits_resume = awaits_resume;
     }
 }
@@ -156,19 +154,17 @@ fn mark(device: &mut Device, directive: Directive) {
 }
 
 /// Rejects a directive that is invalid in the device's current state.
-fn check(device: &Device, directive: Directive, rules: Rules) -> Result<(), Denial> {
+fn check(device: &Device, directive: Directive) -> Result<(), Denial> {
     let gone = matches!(device.life, Life::Lost | Life::Stuck);
     let idle = device.lanes.values().all(|l| l.busy.is_empty());
     let hint = match directive {
-        Directive::Adopt if device.standing == Standing::Retired && rules.requires_readoption() => return Ok(()),
+        Directive::Adopt if device.standing == Standing::Retired => return Ok(()),
         Directive::Adopt if device.standing != Standing::Pending && device.standing != Standing::Adopted => {
             Hint::NotPending
         }
         Directive::Retire | Directive::Maintain if !idle && !gone => Hint::Busy,
         // Draining would take the device out of maintenance mode, which would allow it to move again.
-        Directive::Drain if device.standing == Standing::Maintenance && rules.refuses_drain_in_maintenance() => {
-            Hint::InMaintenance
-        }
+        Directive::Drain if device.standing == Standing::Maintenance => Hint::InMaintenance,
         Directive::Release if device.quarantine.is_none() => Hint::NotInQuarantine,
         Directive::HeatOff if !device.facts.can(Action::Bake) => Hint::NotAnOven,
         Directive::HeatOff if device.life == Life::Lost => Hint::Unreachable,

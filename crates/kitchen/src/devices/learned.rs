@@ -14,7 +14,7 @@ use crate::ids::{DeviceId, Millis, RecipeId};
 use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
 use crate::vocabulary::Action;
-use crate::{Attempt, Kitchen, Rules};
+use crate::{Attempt, Kitchen};
 
 /// Limits for a measured pace, in thousandths.
 const PACE_MIN: u32 = 250;
@@ -35,7 +35,7 @@ pub struct Pace {
     pub mean: u32,
     /// Mean absolute deviation.
     pub deviation: u32,
-    /// Long-term statistics. Since rules version 6.
+    /// Long-term statistics.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub variation: Variation,
 }
@@ -84,19 +84,17 @@ pub struct Learned {
     pub overall: Pace,
     /// Pace for each recipe.
     pub recipes: BTreeMap<RecipeId, Pace>,
-    /// True if the device's last task of this kind took far too long. Since rules version 11.
+    /// True if the device's last task of this kind took far too long.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub has_overrun: bool,
 }
 
 impl Learned {
     /// Returns the overall pace and the recipe's pace after one more sample. The second is None if the recipe is not tracked.
-    fn compute_paces(&self, recipe: Option<&RecipeId>, permille: u32, rules: Rules) -> (Pace, Option<Pace>) {
+    fn compute_paces(&self, recipe: Option<&RecipeId>, permille: u32) -> (Pace, Option<Pace>) {
         let learn = |mut pace: Pace| {
             pace.learn(permille);
-            if rules.learns_variation() {
-                pace.variation.learn(permille, pace.mean);
-            }
+            pace.variation.learn(permille, pace.mean);
             pace
         };
         let overall = learn(self.overall);
@@ -167,7 +165,7 @@ pub(crate) fn learn_from_attempt(kitchen: &mut Kitchen, attempt: &Attempt) {
     for device in [Some(attempt.device.clone()), None] {
         let key = (device, action);
         let before = kitchen.learned.get(&key);
-        let (overall, own) = before.unwrap_or(&new).compute_paces(recipe.as_ref(), permille, kitchen.rules());
+        let (overall, own) = before.unwrap_or(&new).compute_paces(recipe.as_ref(), permille);
         let own = recipe.clone().zip(own);
         let is_same = |before: &Learned| {
             before.overall == overall && own.as_ref().is_none_or(|(id, pace)| before.recipes.get(id) == Some(pace))
@@ -192,9 +190,7 @@ pub(crate) fn learn_from_attempt(kitchen: &mut Kitchen, attempt: &Attempt) {
 /// while. If it counted, the planner would avoid its device, and so never learn that it has recovered. A person's pace does vary that much.
 fn is_first_overrun(kitchen: &mut Kitchen, device: &DeviceId, action: Action, permille: u32, new: &Learned) -> bool {
     let is_machine = kitchen.devices.get(device).is_some_and(|it| it.facts.kind != crate::DeviceKind::Human);
-    let Some(known) =
-        kitchen.learned.find(device, action).filter(|_| is_machine && kitchen.rules().ignores_single_overruns())
-    else {
+    let Some(known) = kitchen.learned.find(device, action).filter(|_| is_machine) else {
         return false;
     };
     let has_overrun = u64::from(permille) > known.overall.p90_ms(1_000) * 3 / 2;
@@ -217,7 +213,7 @@ pub(crate) fn expected_ms(kitchen: &Kitchen, device: &DeviceId, action: Action, 
 /// Returns the duration that a device declares for an action, or 0 once the device has completed that action.
 pub(crate) fn provisional_ms(kitchen: &Kitchen, device: &DeviceId, action: Action) -> Millis {
     let is_new = !kitchen.learned.contains(&(Some(device.clone()), action));
-    if is_new && kitchen.rules().respects_declared_times() { kitchen.devices.declared_ms(device, action).0 } else { 0 }
+    if is_new { kitchen.devices.declared_ms(device, action).0 } else { 0 }
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Finds the paths on which a pizza can get from its preparation to the counter. Since rules version 8.
+//! Finds the paths on which a pizza can get from its preparation to the counter.
 //!
 //! A station prepares pizzas, and another device picks and loads them. A robot that can't finish a pizza passes it on through a shelf.
 
@@ -77,8 +77,7 @@ pub(crate) fn has_layout(kitchen: &Kitchen) -> bool {
             || (!matches!(facts.kind, DeviceKind::Oven | DeviceKind::Camera)
                 && (facts.is_station() || is_odd_unloader()))
     };
-    kitchen.rules().plans_paths()
-        && kitchen.devices.values().any(|device| device.is_installed() && is_special(&device.facts))
+    kitchen.devices.values().any(|device| device.is_installed() && is_special(&device.facts))
 }
 
 /// Returns the paths among the selected devices, or None for a plain line.

@@ -1,4 +1,4 @@
-//! Records which devices have confirmed that a hold has stopped them. Since rules version 9.
+//! Records which devices have confirmed that a hold has stopped them.
 //!
 //! The condition HELD does not confirm that: a machine that can't pause reports it too, and keeps its tasks RUNNING.
 
@@ -15,8 +15,7 @@ owns_rows!(Pauses, DeviceId, ());
 
 pub(super) fn record_pause(kitchen: &mut Kitchen, id: &DeviceId, report: &Report) {
     let has = |state| report.tasks.iter().any(|task| task.state == state);
-    let is_paused =
-        kitchen.rules().locks_stations() && kitchen.is_held(id) && has(TaskState::Paused) && !has(TaskState::Running);
+    let is_paused = kitchen.is_held(id) && has(TaskState::Paused) && !has(TaskState::Running);
     if !is_paused {
         kitchen.pauses.rows.remove(id);
     } else if !kitchen.pauses.contains(id) {

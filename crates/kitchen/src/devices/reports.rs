@@ -10,25 +10,19 @@ use crate::device::{Device, Facts, Position, Standing};
 use crate::event::Event;
 use crate::ids::DeviceId;
 use crate::incident::Question;
-use crate::message::{Denial, DeviceReason, Ending, FactsFlaw, Violation};
+use crate::message::{Denial, DeviceReason, Ending, Violation};
 use crate::pizza::{Input, PizzaState, Place};
 use crate::refusal::Refusal;
 use crate::report::{Content, Mode, Report};
-use crate::{ClusterId, Kitchen, PizzaId, legacy, orders, people, work};
+use crate::{ClusterId, Kitchen, PizzaId, orders, people, work};
 
 /// Maximum number of previous boot IDs to keep per device.
 const FORMER_BOOTS_MAX: usize = 8;
 
 pub(crate) fn record_facts(kitchen: &mut Kitchen, id: &DeviceId, facts: &Facts) -> Result<Reply, Denial> {
     facts.validate().map_err(|flaw| Violation::Facts { device: id.clone(), flaw })?;
-    let stays_retired = kitchen.rules().requires_readoption()
-        && kitchen.devices.get(id).is_some_and(|d| d.standing == Standing::Retired);
-    if facts.conveyor.is_some() && !kitchen.rules().accepts_conveyors() {
-        return Err(Violation::ConveyorUnsupported { device: id.clone() }.into());
-    }
-    if facts.declares_layout() && !kitchen.rules().plans_paths() {
-        return Err(Violation::Facts { device: id.clone(), flaw: FactsFlaw::LayoutUnsupported }.into());
-    }
+    let stays_retired = kitchen.devices.get(id).is_some_and(|d| d.standing == Standing::Retired);
+
     match kitchen.devices.get(id) {
         Some(known) if known.facts == *facts && (known.standing != Standing::Retired || stays_retired) => {
             Ok(Reply::Unchanged)
@@ -113,7 +107,7 @@ pub(crate) fn record_report(
     recall::name_reported_objects(kitchen, id);
     super::pauses::record_pause(kitchen, id, report);
     let started_up = kitchen.devices.get(id).is_some_and(|d| d.starts_up);
-    if (rebooted || started_up) && report.mode == Mode::Startup && kitchen.rules().awaits_startup() {
+    if (rebooted || started_up) && report.mode == Mode::Startup {
         if rebooted {
             liveness::handle_startup(kitchen, id);
         }
@@ -200,7 +194,7 @@ pub(crate) fn resume_found_pizza(kitchen: &mut Kitchen, id: PizzaId, place: Plac
     let is_raw = kitchen.pizzas.get(&id).is_some_and(|pizza| pizza.burn_at.is_none());
     let input = if bakes {
         return;
-    } else if is_raw && device.facts.is_shared_arm() && kitchen.rules().plans_paths() {
+    } else if is_raw && device.facts.is_shared_arm() {
         Input::LoadAbandoned
     } else if unloads {
         Input::UnloadDone
@@ -229,12 +223,7 @@ fn check_safety(kitchen: &mut Kitchen, id: &DeviceId, report: &Report) {
         people::raise_once(kitchen, question);
     }
     check_emergency_stop(kitchen, id, report);
-    let overdue = report.errors.iter().any(|e| e == "OVERDUE");
-    match overdue {
-        true if kitchen.rules().trusts_overdue_reports() => {
-            work::discard_reported_overdue(kitchen, id, &report.overdue)
-        }
-        true => legacy::food::discard_overdue(kitchen, id),
-        false => {}
+    if report.errors.iter().any(|e| e == "OVERDUE") {
+        work::discard_reported_overdue(kitchen, id, &report.overdue);
     }
 }

@@ -1,4 +1,4 @@
-//! Tracks the order and the spacing of the pizzas on a topping line. Since rules version 8.
+//! Tracks the order and the spacing of the pizzas on a topping line.
 //!
 //! As on a conveyor oven, a lane identifies a pizza, not a position. Only the pizza that started first can be taken from the line's end.
 
@@ -29,12 +29,12 @@ pub(crate) fn restart_interval(kitchen: &mut Kitchen, attempt: AttemptId, id: &D
     }
 }
 
-/// After a failed task on a line, remakes the pizzas behind the failed one, and starts to clear the line. Since rules version 11.
+/// After a failed task on a line, remakes the pizzas behind the failed one, and starts to clear the line.
 ///
 /// A line without sensors still lists a pizza that has fallen off. Its discard would then take the next pizza, and each later one would go
 /// to the wrong guest. Clearing is safe whether the pizza is there or not, because the line starts nothing until it is empty.
 pub(crate) fn clear_line_in_doubt(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
-    let Some(line) = find_line(kitchen, &attempt.device).filter(|_| kitchen.rules().clears_lines_in_doubt()) else {
+    let Some(line) = find_line(kitchen, &attempt.device) else {
         return;
     };
     let has_failed = match outcome {

@@ -1,5 +1,4 @@
-//! Long-term statistics that the planner uses to generate random scenarios: how much task times vary, and how often tasks fail. Since rules
-//! version 6.
+//! Long-term statistics that the planner uses to generate random scenarios: how much task times vary, and how often tasks fail.
 //!
 //! A `Pace` reacts quickly to changes, but is too noisy to estimate a one-in-a-thousand risk.
 
@@ -80,7 +79,7 @@ impl Reliability {
 }
 
 pub(super) fn learn_reliability(kitchen: &mut Kitchen, device: &DeviceId, worked_ms: Millis, failures: u64) {
-    if kitchen.rules().learns_variation() && kitchen.devices.get(device).is_some_and(|d| d.facts.can(Action::Unload)) {
+    if kitchen.devices.get(device).is_some_and(|d| d.facts.can(Action::Unload)) {
         let record = &mut kitchen.learned.reliability;
         let divisor = 1 + u64::from(record.worked_ms > MEMORY_MS);
         record.worked_ms = record.worked_ms / divisor + worked_ms.min(MEMORY_MS);

@@ -108,9 +108,7 @@ pub(super) fn forget(kitchen: &mut Kitchen, node: NodeId) -> Reply {
     if kitchen.enrolment.members.rows.remove(&node).is_none() {
         return Reply::Unchanged;
     }
-    if kitchen.rules().shares_settings() {
-        kitchen.enrolment.common.update(|common| common.settings.forget(node));
-    }
+    kitchen.enrolment.common.update(|common| common.settings.forget(node));
     // An admin may already have revoked the token.
     let event = kitchen.tokens.revoke(&name_token(node), true, ACTOR).ok();
     kitchen.report_change(event);

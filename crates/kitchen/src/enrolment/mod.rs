@@ -1,4 +1,4 @@
-//! Admits machines and people by invitation, and stores the kitchen's connection to its backend. Since rules version 8.
+//! Admits machines and people by invitation, and stores the kitchen's connection to its backend.
 //!
 //! The state contains only hashes of codes, tokens and broker passwords. The exception is the token for the backend, which the kitchen must
 //! send. The keys of the certificate authorities never enter the log, so a backup does not contain them.
@@ -60,7 +60,7 @@ pub enum EnrolmentChange {
     },
     /// Replaces the connection to the backend. None ends it.
     LinkBackend(Option<BackendLink>),
-    /// Records the settings with which a node runs. Since rules version 10.
+    /// Records the settings with which a node runs.
     NoteSettings {
         node: NodeId,
         settings: NodeSettings,
@@ -106,7 +106,6 @@ pub(crate) struct Common {
     last_node: NodeId,
     timers: Option<Timers>,
     backend: Option<BackendLink>,
-    /// Since rules version 10.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     settings: SharedSettings,
 }

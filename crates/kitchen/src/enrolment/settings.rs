@@ -1,4 +1,4 @@
-//! The settings that all nodes of a kitchen need, such as `webhooks.allow`. Since rules version 10.
+//! The settings that all nodes of a kitchen need, such as `webhooks.allow`.
 //!
 //! They come from the nodes' files, and outlive any node, so that a new or a restored one can start with them. No API changes them, and no
 //! running node takes them over, because one of them is a shell command.

@@ -70,9 +70,6 @@ owns_rows!(LastAvailability, u8, Availability);
 
 /// Adds a row if anything has changed. `available` has one value for each device, in the order of their IDs.
 pub(crate) fn note_availability(kitchen: &mut Kitchen, available: &[bool], status: KitchenStatus) {
-    if !kitchen.rules().keeps_journal() {
-        return;
-    }
     let list = || {
         let devices = kitchen.devices.values().zip(available).filter(|(device, _)| device.is_installed());
         devices.map(|(device, is_available)| (&device.id, is_available))

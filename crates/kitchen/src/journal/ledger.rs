@@ -1,4 +1,4 @@
-//! Counts the figures of the latest business days for head office. Since rules version 10.
+//! Counts the figures of the latest business days for head office.
 //!
 //! A wasted pizza counts on the day on which it is discarded. Everything else counts on the day on which its order is first closed, so a
 //! later write-off corrects that day. The report computes the same figures from the archive.
@@ -95,9 +95,6 @@ pub(crate) fn count_waste(kitchen: &mut Kitchen) {
 }
 
 pub(crate) fn count_closing(kitchen: &mut Kitchen, closed: &ArchivedOrder) {
-    if !kitchen.rules().keeps_figures() {
-        return;
-    }
     let order = &closed.order;
     let mut result = measure_result(closed);
     let Some(reopened) = &order.reopened else {
@@ -140,9 +137,6 @@ fn measure_result(ArchivedOrder { order, pizzas }: &ArchivedOrder) -> DayFigures
 }
 
 fn change_day(kitchen: &mut Kitchen, wall: u64, change: impl FnOnce(&mut DayFigures)) {
-    if !kitchen.rules().keeps_figures() {
-        return;
-    }
     let day = kitchen.find_day(wall);
     let mut figures = kitchen.find_day_figures(day);
     change(&mut figures);

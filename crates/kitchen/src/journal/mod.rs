@@ -1,4 +1,4 @@
-//! The journal: facts for reports and timelines that the archived orders lack. Since rules version 9.
+//! The journal: facts for reports and timelines that the archived orders lack.
 //!
 //! Its rows are in the archive, so they survive failovers and restores. They are sorted by wall-clock time, so reading a day costs the same
 //! however long the history is. The kitchen never uses the journal to make a decision.
@@ -43,7 +43,6 @@ pub(crate) struct Book {
     earlier_discards: u64,
     notes: Extent,
     availability: Extent,
-    /// Since rules version 10.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     hours: Extent,
 }
@@ -69,13 +68,12 @@ pub(crate) fn begin_journal(kitchen: &mut Kitchen) {
 
 /// Records the opening hours, so that a report judges each day by its own.
 pub(crate) fn note_hours(kitchen: &mut Kitchen) {
-    kitchen.scratch.journal.has_new_hours = kitchen.rules().keeps_figures();
+    kitchen.scratch.journal.has_new_hours = true;
 }
 
 /// Must be called before another node takes charge.
 pub(crate) fn note_predecessor(kitchen: &mut Kitchen) {
-    let is_kept = kitchen.rules().keeps_figures();
-    kitchen.scratch.journal.predecessor = kitchen.in_charge().map(|it| it.node).filter(|_| is_kept);
+    kitchen.scratch.journal.predecessor = kitchen.in_charge().map(|it| it.node);
 }
 
 /// Decodes a row of `Series::Hours`. None means that the kitchen has no opening hours.
@@ -85,9 +83,6 @@ pub fn read_hours(bytes: &[u8]) -> Result<Option<crate::hours::Hours>, String> {
 
 /// Writes the entry's rows. `before` is the clock of the previous entry.
 pub(crate) fn record_entry(kitchen: &mut Kitchen, entry: &Entry, before: Clock, archive: &dyn Archive) {
-    if !kitchen.rules().keeps_journal() {
-        return;
-    }
     let Draft { mut notes, availability, predecessor, has_new_hours, .. } =
         std::mem::take(&mut kitchen.scratch.journal);
     let of_event = |event| Note::of_event(event, entry, (before, kitchen.clock), predecessor);
@@ -126,8 +121,8 @@ impl Kitchen {
         self.journal.get(&0).map(|book| book.earlier_discards)
     }
 
-    /// Returns the number of pizzas that a device has spoilt. None before rules version 9.
-    pub fn count_waste_of(&self, device: &DeviceId) -> Option<u64> {
-        self.rules().keeps_journal().then(|| self.waste.get(device).copied().unwrap_or(0))
+    /// Returns the number of pizzas that a device has spoilt.
+    pub fn count_waste_of(&self, device: &DeviceId) -> u64 {
+        self.waste.get(device).copied().unwrap_or(0)
     }
 }

@@ -1,7 +1,5 @@
 //! The notes in the journal. The names of the variants and fields are stored, and must never change.
 
-use std::collections::BTreeSet;
-
 use serde::{Deserialize, Serialize};
 
 use crate::dish::Price;
@@ -28,7 +26,7 @@ pub enum Note {
         last_wall: u64,
         /// True if all nodes had stopped.
         is_outage: bool,
-        /// The node that was in charge before. Since rules version 10.
+        /// The node that was in charge before.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         predecessor: Option<NodeId>,
     },
@@ -51,9 +49,9 @@ pub enum Note {
     Said { order: OrderId, attempt: AttemptId, words: String },
     /// A question about an order or a pizza was closed. `decision` is None if no person answered it.
     Answered { incident: Box<Incident>, decision: Option<Decision> },
-    /// No device had a lease between these wall-clock times. Since rules version 10.
+    /// No device had a lease between these wall-clock times.
     Standstill { from_wall: u64, to_wall: u64 },
-    /// A pizza was handed out after its holding limit, by this person's decision. Since rules version 10.
+    /// A pizza was handed out after its holding limit, by this person's decision.
     HandedOutLate { order: OrderId, pizza: PizzaId, word: Option<RemakeRequest> },
 }
 
@@ -97,21 +95,12 @@ pub(crate) fn note_standstill(kitchen: &mut Kitchen, ended_ms_ago: u64, duration
 }
 
 pub(crate) fn note_late_hand_out(kitchen: &mut Kitchen, pizza: &crate::Pizza, word: Option<RemakeRequest>) {
-    if kitchen.rules().keeps_figures() {
-        add_note(kitchen, Note::HandedOutLate { order: pizza.order.clone(), pizza: pizza.id, word });
-    }
+    add_note(kitchen, Note::HandedOutLate { order: pizza.order.clone(), pizza: pizza.id, word });
 }
 
 pub(crate) fn note_closing(kitchen: &mut Kitchen, order: &Order) {
-    if !kitchen.rules().keeps_journal() {
-        return;
-    }
     let late_ms = (order.status == OrderStatus::Ready).then(|| order.measure_lateness(kitchen.now()));
-    let sold = late_ms.filter(|_| !kitchen.rules().keeps_figures()).map(|_| order.list_items()).unwrap_or_default();
-    let items: BTreeSet<Item> = sold.into_iter().map(|item| Item { note: String::new(), ..item }).collect();
-    let price = |item: Item| kitchen.recipes.get(&item.recipe)?.price_item(&item).map(|price| (item, price));
-    let prices = items.into_iter().filter_map(price).collect();
-    add_note(kitchen, Note::Closed { order: order.id.clone(), number: order.number, late_ms, prices });
+    add_note(kitchen, Note::Closed { order: order.id.clone(), number: order.number, late_ms, prices: Vec::new() });
 }
 
 /// Keeps the explanation of a task that has failed, or has rejected its pizza.
@@ -119,7 +108,6 @@ pub(crate) fn note_words(kitchen: &mut Kitchen, task: &TaskReport) {
     let is_bad = task.state == TaskState::Failed || (task.state == TaskState::Finished && task.code == "FAIL");
     if is_bad
         && !task.detail.is_empty()
-        && kitchen.rules().keeps_journal()
         && let Some(pizza) = kitchen.pizzas.get(&task.attempt.task.pizza)
     {
         let (order, words) = (pizza.order.clone(), task.detail.chars().take(WORDS_MAX).collect());
@@ -129,7 +117,7 @@ pub(crate) fn note_words(kitchen: &mut Kitchen, task: &TaskReport) {
 
 pub(crate) fn note_answer(kitchen: &mut Kitchen, id: u64, ending: &Ending) {
     let incident = kitchen.incidents.get(&id).filter(|incident| incident.question.find_concern() != (None, None));
-    if let Some(mut incident) = incident.filter(|_| kitchen.rules().keeps_journal()).cloned().map(Box::new) {
+    if let Some(mut incident) = incident.cloned().map(Box::new) {
         // The journal outlasts the data about a guest.
         if let Question::AllergyUnread { words, .. } = &mut incident.question {
             words.clear();

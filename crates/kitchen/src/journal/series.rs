@@ -18,7 +18,7 @@ pub enum Series {
     Notes,
     /// Each row has an `Availability`.
     Availability,
-    /// Each row has the opening hours from its time on. Since rules version 10.
+    /// Each row has the opening hours from its time on.
     Hours,
 }
 

@@ -23,7 +23,7 @@ pub(crate) fn blame_device(kitchen: &mut Kitchen, device: &DeviceId) {
 /// Records a discard, unless the pizza was never started.
 pub(crate) fn note_waste(kitchen: &mut Kitchen, pizza: &Pizza, reason: DiscardReason) {
     let blamed = kitchen.scratch.journal.blamed.take();
-    if pizza.state == PizzaState::Queued || !kitchen.rules().keeps_journal() {
+    if pizza.state == PizzaState::Queued {
         return;
     }
     super::count_waste(kitchen);

@@ -1,4 +1,4 @@
-//! Decides which cluster controls the devices when two clusters have the same kitchen name. Since rules version 5.
+//! Decides which cluster controls the devices when two clusters have the same kitchen name.
 //!
 //! A cluster yields to a rival only if it has no devices of its own, or if most of its devices obey another cluster. A message from a
 //! rival, real or forged, is therefore never enough to stop a working kitchen. Only an operator can override this rule.

@@ -10,7 +10,7 @@ use crate::message::Denial;
 use crate::pizza::{Custody, DiscardReason, PizzaState};
 use crate::refusal::Refusal;
 use crate::report::Job;
-use crate::{Command, Kitchen, Rules, devices, journal, orders, work};
+use crate::{Command, Kitchen, Rules, devices, journal, migrate, orders, work};
 
 /// The node in charge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -88,43 +88,9 @@ pub(crate) fn raise_rules(kitchen: &mut Kitchen, to: Rules) -> Reply {
     if to <= kitchen.leadership.rules {
         return Reply::Unchanged;
     }
-    if !kitchen.rules().divides_audit_log() && to.divides_audit_log() {
-        kitchen.audit.begin_sections();
-    }
     let from = std::mem::replace(&mut kitchen.leadership.rules, to);
     kitchen.event(Event::RulesRaised { rules: to });
-    if !from.keeps_journal() && to.keeps_journal() {
-        journal::begin_journal(kitchen);
-    }
-    if !from.keeps_figures() && to.keeps_figures() {
-        orders::review_day_start(kitchen, kitchen.find_configured_start());
-        journal::open_ledger(kitchen);
-        journal::note_hours(kitchen);
-    }
-    if !from.indexes_statuses() && to.indexes_statuses() {
-        orders::status_index::begin_index(kitchen);
-    }
-    if !from.has_shop_role() && to.keeps_order_rights() {
-        kitchen.tokens.keep_order_rights();
-    }
-    if !from.uses_exact_portions() && to.uses_exact_portions() {
-        for recipe in kitchen.recipes.keys().cloned().collect::<Vec<_>>() {
-            orders::update_contents(kitchen, &recipe);
-        }
-    }
-    if !from.follows_recipes() && to.follows_recipes() {
-        kitchen.feed.request_baseline();
-    }
-    // A backup from before this version was restored without a mark on its orders.
-    if !from.settles_doubts() && kitchen.has_restored_menu() {
-        orders::doubts::doubt_restored_orders(kitchen);
-    }
-    // Older rules did not count outages, and the oldest did not even record them. Assume that one has just ended.
-    if !from.counts_outages() && to.counts_outages() && !kitchen.orders.is_empty() {
-        kitchen.leadership.outage_at = Some(kitchen.now());
-        orders::begin_counting_outage(kitchen);
-    }
-    orders::ask_about_overdue_orders(kitchen);
+    migrate::run_steps(kitchen, from, to);
     Reply::Done
 }
 
@@ -144,12 +110,8 @@ pub(crate) fn take_charge(
     if !gap_measured {
         handle_unmeasured_gap(kitchen);
     }
-    if kitchen.rules().extends_deadlines_after_takeover() {
-        work::extend_report_deadlines(kitchen);
-    }
-    if kitchen.rules().cancels_expired_unloads() {
-        work::cancel_expired_unloads(kitchen);
-    }
+    work::extend_report_deadlines(kitchen);
+    work::cancel_expired_unloads(kitchen);
     devices::update_control_incident(kitchen);
     kitchen.event(Event::InCharge { node, epoch });
     Ok(Reply::InCharge { epoch })
@@ -159,10 +121,8 @@ pub(crate) fn take_charge(
 /// are discarded as stale. A pizza in an oven is kept only if the oven reports that the bake is still running, or reports the exact
 /// time at which the bake ended.
 fn handle_unmeasured_gap(kitchen: &mut Kitchen) {
-    if kitchen.rules().records_outages() {
-        kitchen.leadership.outage_at = Some(kitchen.now());
-        kitchen.orders.hasten_review(kitchen.now());
-    }
+    kitchen.leadership.note_outage(kitchen.now());
+    kitchen.orders.hasten_review(kitchen.now());
     orders::begin_counting_outage(kitchen);
     // During the downtime, the backend may have reassigned this kitchen's orders to other kitchens.
     kitchen.feed.end_lease(kitchen.now());
@@ -181,17 +141,14 @@ fn handle_unmeasured_gap(kitchen: &mut Kitchen) {
             }
             PizzaState::Loading if !loading => orders::discard(kitchen, id, DiscardReason::Stale, true),
             PizzaState::Baking if bakes_unseen => orders::discard(kitchen, id, DiscardReason::Stale, true),
-            PizzaState::Prepping | PizzaState::Loading | PizzaState::Baking | PizzaState::Unloading => {
-                kitchen.pizzas.mark_unmeasured(id)
+            PizzaState::Prepping
+            | PizzaState::Loading
+            | PizzaState::Baking
+            | PizzaState::Unloading
+            | PizzaState::Uncertain => kitchen.pizzas.mark_unmeasured(id),
+            PizzaState::Queued | PizzaState::Finishing | PizzaState::Finished | PizzaState::Packed => {
+                kitchen.pizzas.touch(id)
             }
-            PizzaState::Uncertain if kitchen.rules().marks_missing_pizzas_unmeasured() => {
-                kitchen.pizzas.mark_unmeasured(id)
-            }
-            PizzaState::Queued
-            | PizzaState::Finishing
-            | PizzaState::Finished
-            | PizzaState::Packed
-            | PizzaState::Uncertain => kitchen.pizzas.touch(id),
         }
     }
 }

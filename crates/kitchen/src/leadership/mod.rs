@@ -52,6 +52,10 @@ impl Leadership {
         self.outage_at
     }
 
+    pub(crate) fn note_outage(&mut self, ended_at: Millis) {
+        self.outage_at = Some(ended_at);
+    }
+
     pub(crate) fn note_setup(&mut self, is_complete: bool) -> Reply {
         let was_complete = !std::mem::replace(&mut self.is_setting_up, !is_complete);
         if was_complete == is_complete { Reply::Unchanged } else { Reply::Done }

@@ -78,7 +78,7 @@ pub(crate) fn admit_items(
     for (item, recipe) in items.iter().zip(&recipes) {
         devices::check_bake(kitchen, find_timed(kitchen, recipe, item))?;
         item.validate_options()?;
-        kitchen.rules().validate_note(&item.note)?;
+        crate::item::validate_note(&item.note)?;
         check_options(item, recipe)?;
     }
     let mut reserved = stock::sum_reserved(kitchen);
@@ -88,7 +88,7 @@ pub(crate) fn admit_items(
         .for_each(|pizza| subtract_amounts(&mut reserved, &pizza.uses));
     for (item, recipe) in items.iter().zip(recipes) {
         check_available(kitchen, recipe, item, &reserved, due_in_ms).map_err(|why| why.into_denial(recipe))?;
-        add_amounts(&mut reserved, &recipe.sum_ingredients(item, kitchen.rules()));
+        add_amounts(&mut reserved, &recipe.sum_ingredients(item));
     }
     Ok(())
 }
@@ -101,7 +101,7 @@ pub(crate) fn find_sold_out_cause(
     reserved: &Amounts,
     due_in_ms: Millis,
 ) -> Option<SoldOutCause> {
-    let uses = recipe.sum_ingredients(item, kitchen.rules());
+    let uses = recipe.sum_ingredients(item);
     let options = item.options.iter().filter(|choice| choice.is_added()).map(|choice| &choice.id).chain(&item.size);
     let articles = options.cloned().map(Article::Option).chain(uses.keys().cloned().map(Article::Ingredient));
     let marks = articles.chain([Article::Recipe(recipe.id.clone())]).filter_map(|a| Some((*kitchen.marks.get(&a)?, a)));

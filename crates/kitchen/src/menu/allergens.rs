@@ -1,4 +1,4 @@
-//! Tells staff when a dish no longer declares an allergen, and records who removed it. Since rules version 9.
+//! Tells staff when a dish no longer declares an allergen, and records who removed it.
 //!
 //! `keeping` decides which removals take place.
 
@@ -69,11 +69,11 @@ pub(super) fn list_ids(lists: &BTreeSet<Declaration>) -> String {
 
 /// Notes the allergens that `new` lacks. A dish that has left the menu counts too, because guests remember it.
 pub(super) fn note_removals(kitchen: &mut Kitchen, new: &Recipe) {
-    let Some(old) = kitchen.recipes.get(&new.id).filter(|_| kitchen.rules().reports_removed_allergens()) else {
+    let Some(old) = kitchen.recipes.get(&new.id) else {
         return;
     };
-    // The tag that stood for "unconfirmed" under older rules is no allergen.
-    let own = if kitchen.rules().knows_allergies() { old.state_allergens().allergens } else { old.allergens.clone() };
+    // The tag that stands for "unconfirmed" in old rows is no allergen.
+    let own = old.state_allergens().allergens;
     let removals = kitchen.scratch.removed_allergens.get_or_insert_default();
     let of_options = old.options.iter().map(|(id, option)| (Some(id.clone()), &option.allergens));
     let lists: Vec<(Option<OptionId>, &Allergens)> = of_options.chain([(None, &own)]).collect();
@@ -135,7 +135,7 @@ fn ask_staff(kitchen: &mut Kitchen, mut new: RemovedAllergen) {
 
 /// Asks staff to check a menu that comes from a backup. The kitchen can't know which allergens were added after the backup.
 pub(crate) fn ask_about_restored_menu(kitchen: &mut Kitchen) {
-    if kitchen.rules().reports_removed_allergens() && kitchen.recipes().next().is_some() {
+    if kitchen.recipes().next().is_some() {
         people::raise_once(kitchen, Question::MenuRestored { as_of_wall: kitchen.wall() });
     }
 }

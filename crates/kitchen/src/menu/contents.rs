@@ -4,9 +4,9 @@ use brigade_types::portions::Portions;
 use serde::{Deserialize, Serialize};
 
 use super::Recipes;
-use crate::dish::{AMOUNT_MAX, Allergens, Amounts, FreeParams, Price, RecipeOption};
+use crate::dish::{AMOUNT_MAX, Amounts, FreeParams, Price};
 use crate::ids::{OptionId, is_id};
-use crate::item::{Choice, QUANTITY_MAX};
+use crate::item::QUANTITY_MAX;
 use crate::message::{Denial, RecipeFlaw, Violation};
 use crate::{Action, Item, Kitchen, Pizza, PizzaId, Recipe, Rules};
 
@@ -26,34 +26,7 @@ pub struct Details {
 impl Recipe {
     /// Returns the oldest rules version that supports this recipe.
     pub fn since(&self) -> Rules {
-        if !self.remove_precautions.is_empty() {
-            return Rules::KEPT_PRECAUTIONS;
-        }
-        if self.has_coverage() {
-            return Rules::STATED_ALLERGENS;
-        }
-        if self.has_allergen_details() {
-            return Rules::ALLERGIES;
-        }
-        let has_new_size = self.sizes.values().any(|size| size.discount.is_some() || !size.times.is_empty());
-        if has_new_size || !self.category.is_empty() {
-            return Rules::WHOLE_MENUS;
-        }
-        if !self.kind.is_pizza() {
-            return Rules::SIDES;
-        }
-        if self.holding_ms.is_some() {
-            return Rules::HOLDING_LIMITS;
-        }
-        if self.bake_temp_c.is_some() {
-            return Rules::BAKE_TEMPERATURES;
-        }
-        if self.sizes.values().any(|size| !size.uses.is_empty()) {
-            return Rules::EXACT_PORTIONS;
-        }
-        let entries =
-            self.allergens.len() + self.uses.len() + self.sizes.len() + self.options.len() + self.params.len();
-        if entries > 0 || self.price.is_some() || self.is_removed { Rules::MENU } else { Rules::FIRST }
+        if self.remove_precautions.is_empty() { Rules::OLDEST } else { Rules::KEPT_PRECAUTIONS }
     }
 
     pub(crate) fn check_dish(&self) -> Result<(), RecipeFlaw> {
@@ -94,24 +67,15 @@ impl Recipe {
     }
 
     /// Returns the ingredient amounts for an item, rounded up.
-    pub(crate) fn sum_ingredients(&self, item: &Item, rules: Rules) -> Amounts {
+    pub(crate) fn sum_ingredients(&self, item: &Item) -> Amounts {
         let portions = Portions { uses: &self.uses, sizes: &self.sizes, options: &self.options };
-        portions.sum_ingredients(item, rules.uses_exact_portions())
-    }
-
-    fn list_added<'a>(&'a self, item: &'a Item) -> impl Iterator<Item = (&'a Choice, &'a RecipeOption)> {
-        item.options.iter().filter(|c| c.is_added()).filter_map(|c| Some((c, self.options.get(&c.id)?)))
-    }
-
-    /// Returns an item's allergens as they are stored before rules version 10.
-    pub(crate) fn list_allergens(&self, item: &Item) -> Allergens {
-        self.list_added(item).flat_map(|(_, option)| &option.allergens).chain(&self.allergens).cloned().collect()
+        portions.sum_ingredients(item)
     }
 }
 
 impl Recipes {
-    pub(crate) fn sum_uses(&self, pizza: &Pizza, rules: Rules) -> Amounts {
-        self.get(&pizza.recipe).map(|recipe| recipe.sum_ingredients(&pizza.item(), rules)).unwrap_or_default()
+    pub(crate) fn sum_uses(&self, pizza: &Pizza) -> Amounts {
+        self.get(&pizza.recipe).map(|recipe| recipe.sum_ingredients(&pizza.item())).unwrap_or_default()
     }
 }
 

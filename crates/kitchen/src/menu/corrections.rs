@@ -1,4 +1,4 @@
-//! Carries a topping's added allergens to the dishes that have left the menu. Since rules version 11.
+//! Carries a topping's added allergens to the dishes that have left the menu.
 //!
 //! Each recipe has its own copy of a topping. Nobody can edit a removed recipe, but orders still use it.
 
@@ -14,7 +14,7 @@ pub(crate) type Corrections = BTreeMap<OptionId, Statement>;
 
 /// Notes the toppings in which a recipe that is about to be stored declares more than before.
 pub(super) fn note_corrections(kitchen: &mut Kitchen, new: &Recipe) {
-    if !kitchen.rules().corrects_every_copy() || new.is_removed {
+    if new.is_removed {
         return;
     }
     for id in new.options.keys() {

@@ -1,4 +1,4 @@
-//! Changes many recipes, or counts many ingredients, in one step: either all of it takes effect, or nothing. Since rules version 8.
+//! Changes many recipes, or counts many ingredients, in one step: either all of it takes effect, or nothing.
 //!
 //! A large menu does not fit in one log entry. Its parts are staged first, and have no effect until the draft is saved.
 
@@ -64,9 +64,9 @@ impl MenuEdit {
     pub(crate) fn since(&self) -> Rules {
         match self {
             Self::Stage { part, .. } | Self::Save { last: part, .. } => {
-                part.recipes.iter().map(Recipe::since).fold(Rules::WHOLE_MENUS, Rules::max)
+                part.recipes.iter().map(Recipe::since).fold(Rules::OLDEST, Rules::max)
             }
-            Self::Count(_) => Rules::WHOLE_MENUS,
+            Self::Count(_) => Rules::OLDEST,
         }
     }
 

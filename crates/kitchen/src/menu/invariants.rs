@@ -9,7 +9,7 @@ pub(crate) fn pizzas_match_items(k: &Kitchen) -> Result<(), String> {
     for pizza in k.pizzas.values() {
         let ordered = k.orders.get(&pizza.order).and_then(|order| order.find_item(pizza.id));
         let item = pizza.item();
-        let uses = k.recipes.sum_uses(pizza, k.rules());
+        let uses = k.recipes.sum_uses(pizza);
         let allergens =
             k.recipes.get(&pizza.recipe).map(|recipe| recipe.state_item_allergens(&item).allergens).unwrap_or_default();
         let is_known = k.recipes.get(&pizza.recipe).is_some_and(|recipe| recipe.find_unknown_option(&item).is_none());

@@ -32,7 +32,7 @@ pub(crate) use keeping::{DroppedToppings, NewWishes, Wishes, ask_about_precautio
 pub(crate) use outlook::forecast_stock;
 pub(crate) use refills::{list_free_stock, review_stock};
 pub(crate) use stock::{consume_ingredients, find_level, list_preparations, sum_reserved};
-pub(crate) use supply::{can_supply, choose_prep_robot, has_ingredients};
+pub(crate) use supply::{can_supply, has_ingredients};
 
 use std::fmt;
 
@@ -227,9 +227,7 @@ pub(crate) fn check_recipe(kitchen: &Kitchen, recipe: &Recipe) -> Result<(), Den
 /// Returns the event for the change, or None if the recipe is unchanged.
 fn store_recipe(kitchen: &mut Kitchen, recipe: &Recipe) -> Option<Event> {
     let recipe = &mut recipe.clone();
-    if kitchen.rules().knows_allergies() {
-        recipe.reconcile_allergens(kitchen.recipes.get(&recipe.id));
-    }
+    recipe.reconcile_allergens(kitchen.recipes.get(&recipe.id));
     keeping::keep_precautions(kitchen, recipe);
     orders::allergies::note_recipe(kitchen, recipe);
     corrections::note_corrections(kitchen, recipe);

@@ -99,30 +99,6 @@ impl Recipe {
         if !rules.keeps_precautions() {
             self.remove_precautions.clear();
         }
-        if !rules.doubts_unstated() && self.has_coverage() {
-            let before = Vec::from_iter(self.list_statements());
-            self.free_of = None;
-            self.option_free_of.clear();
-            self.allergen_law = None;
-            // Older rules read any list as complete, except a pizza's empty one.
-            let is_pizza_unknown = self.state_allergens().is_undeclared(self.kind);
-            self.allergens_unconfirmed |= !is_pizza_unknown && before.iter().any(|own| !own.unknown.is_empty());
-        }
-        if !rules.knows_allergies() {
-            self.reconcile_allergens(None);
-            self.allergens = self.state_allergens().list_tags();
-            self.allergens_unconfirmed = false;
-            self.allergen_details = AllergenDetails::default();
-            self.option_allergen_details.clear();
-        }
-    }
-
-    pub(super) fn has_coverage(&self) -> bool {
-        self.free_of.is_some() || !self.option_free_of.is_empty() || self.allergen_law.is_some()
-    }
-
-    pub(super) fn has_allergen_details(&self) -> bool {
-        self.allergens_unconfirmed || !self.allergen_details.is_empty() || !self.option_allergen_details.is_empty()
     }
 
     /// Rejects kinds that would not fit on a label, and a `free_of` with a word that would cover nothing.

@@ -26,7 +26,7 @@ pub(crate) struct Stock {
     /// A warning is raised when the unreserved amount falls below this level.
     pub low: Option<u64>,
     deliveries: VecDeque<(DeliveryId, u64)>,
-    /// Name of the unit, such as `g`. It is only displayed. Since rules version 8.
+    /// Name of the unit, such as `g`. It is only displayed.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub unit: String,
 }

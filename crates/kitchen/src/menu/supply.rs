@@ -2,7 +2,7 @@
 
 use super::demand::amount_of;
 use super::stock;
-use crate::{DeviceId, Kitchen, Pizza, Place};
+use crate::{DeviceId, Kitchen, Pizza};
 
 /// Returns false if none of the available robots has all the ingredients for the pizza. In that case, the pizza must not block the
 /// queue.
@@ -26,11 +26,4 @@ pub(crate) fn can_supply(kitchen: &Kitchen, pizza: &Pizza, robot: &DeviceId) -> 
             .or_else(|| stock::find_level(kitchen, id))
             .is_none_or(|level| level >= *amount && level - amount >= sum_in_use())
     })
-}
-
-/// Returns the index of the first robot that has the ingredients. Prefers robots that have not already failed to prepare this pizza.
-pub(crate) fn choose_prep_robot(kitchen: &Kitchen, pizza: &Pizza, robots: &[Place]) -> Option<usize> {
-    let is_able = |robot: &Place| can_supply(kitchen, pizza, &robot.device);
-    let preferred = robots.iter().position(|robot| !pizza.failed_on.contains(&robot.device) && is_able(robot));
-    preferred.or_else(|| robots.iter().position(is_able))
 }

@@ -1,21 +1,22 @@
 //! Messages that the state machine stores in rows and events, such as the reason for a refusal.
 //!
-//! Since rules version 8, a stored text is a code with its values: the character U+001E, followed by JSON. `render_text` turns it into
-//! English when it is read, so the wording can change in any release. The names of the variants and fields in this folder are the codes,
-//! and must never change. Earlier rules versions store the sentences in `legacy::sentences`.
+//! A stored text is a code with its values: the character U+001E, followed by JSON. `render_text` turns it into English when it is read,
+//! so the wording can change in any release. The names of the variants and fields in this folder are the codes, and must never change.
+//! Rows from before rules version 8 contain sentences, which are shown as they are.
 //!
 //! The enums derive `thiserror::Error` to keep each sentence next to its code.
 
 mod denial;
 mod detail;
 mod reasons;
+mod record;
 mod violation;
 
 use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Question, Refusal, Rules, legacy};
+use crate::{Question, Refusal};
 
 pub(crate) use denial::{Denial, Hint};
 pub(crate) use detail::Detail;
@@ -49,14 +50,12 @@ pub(crate) enum Message {
 }
 
 impl Message {
-    /// Returns the text to store under this rules version.
-    pub(crate) fn store(&self, rules: Rules) -> String {
-        let text = match self {
-            _ if !rules.stores_codes() => legacy::sentences::word_message(self, rules),
-            Self::Verbatim(text) if !text.starts_with(MARKER) => Some(text.clone()),
-            _ => None,
-        };
-        text.unwrap_or_else(|| format!("{MARKER}{}", serde_json::to_string(self).expect("a message has no maps")))
+    /// Returns the text to store.
+    pub(crate) fn store(&self) -> String {
+        match self {
+            Self::Verbatim(text) if !text.starts_with(MARKER) => text.clone(),
+            _ => format!("{MARKER}{}", serde_json::to_string(self).expect("a message has no maps")),
+        }
     }
 
     fn decode(stored: &str) -> Option<Self> {
@@ -76,7 +75,7 @@ pub fn render_text(stored: &str) -> String {
 /// of the record format, and can't be chosen on reading.
 pub(crate) fn word_for_record(ending: &str) -> Cow<'_, str> {
     match Message::decode(ending) {
-        Some(Message::Ending(code)) => legacy::sentences::word_ending(&code).map_or(Cow::Borrowed(ending), Cow::Owned),
+        Some(Message::Ending(code)) => record::word_ending(&code).map_or(Cow::Borrowed(ending), Cow::Owned),
         Some(_) | None => Cow::Borrowed(ending),
     }
 }
@@ -86,28 +85,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn store_writes_sentence_before_version_8_and_code_since() {
+    fn store_writes_code_that_is_rendered_as_sentence() {
         let message = Message::Refusal(Refusal::CapacityExceeded { open: 9, max: 9 }.into());
-        assert_eq!(message.store(Rules(5)), "9 pizzas are open of at most 9: try again later");
-        assert_eq!(message.store(Rules(7)), "9 pizzas are open, and the limit is 9: try again later");
         let code = r#"{"refusal":{"plain":{"refusal":"capacity-exceeded","open":9,"max":9}}}"#;
-        assert_eq!(message.store(Rules(8)), format!("{MARKER}{code}"));
-        assert_eq!(render_text(&message.store(Rules(8))), message.to_string());
-    }
-
-    #[test]
-    fn question_under_old_rules_keeps_old_ending_and_zone_name() {
-        let question = Question::EmergencyStop { device: "arm".parse().unwrap(), zone: "choose `resolved`".into() };
-        let start = "arm reported an emergency stop; zone \"choose `resolved`\" is held. Reset it by hand, then";
-        let read = |rules| render_text(&Message::Question(question.clone()).store(Rules(rules)));
-        assert_eq!(read(7), format!("{start} decide: resolved"));
-        assert_eq!(read(8), format!("{start} choose `resolved`"));
+        assert_eq!(message.store(), format!("{MARKER}{code}"));
+        assert_eq!(render_text(&message.store()), message.to_string());
     }
 
     #[test]
     fn verbatim_text_that_looks_like_code_is_read_back_unchanged() {
-        let lookalike = Message::from(OrderReason::Revoked).store(Rules(8));
-        assert_eq!(render_text(&Message::Verbatim(lookalike.clone()).store(Rules(8))), lookalike);
-        assert_eq!(Message::Verbatim("too late".into()).store(Rules(8)), "too late");
+        let lookalike = Message::from(OrderReason::Revoked).store();
+        assert_eq!(render_text(&Message::Verbatim(lookalike.clone()).store()), lookalike);
+        assert_eq!(Message::Verbatim("too late".into()).store(), "too late");
     }
 }

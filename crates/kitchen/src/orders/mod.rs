@@ -23,7 +23,7 @@ pub(crate) use archive::retention::apply_retention_limits;
 pub(crate) use cooking::lifecycle::{apply_pizza_input, discard, index_pizza, retry_item, update_contents};
 pub(crate) use cooking::outage::{begin_counting_outage, count_outage};
 pub(crate) use cooking::overdue::{
-    ask_about_overdue_orders, ask_if_overdue_is_due, cook_overdue_order, note_late_arrival,
+    ask_about_overdue_orders, ask_if_overdue_is_due, ask_once_about_order, cook_overdue_order, note_late_arrival,
 };
 pub(crate) use cooking::remake::{remake_pizza, write_off_pizza};
 pub(crate) use cooking::restart::restart_orders;
@@ -35,14 +35,12 @@ pub(crate) use counter::sides::{finish_orders_without_pizzas, update_sides};
 pub(crate) use intake::changes::change_order;
 pub(crate) use intake::days::review_day_start;
 pub(crate) use intake::identity::{cancel_or_remember, measure_age};
-pub(crate) use intake::later::{
-    check_room, compute_installed_rate, reschedule_order, review_scheduled_orders, time_assignment,
-};
+pub(crate) use intake::later::{check_room, compute_installed_rate, review_scheduled_orders, time_assignment};
 pub(crate) use intake::numbering::{Numbering, set_business_day, turn_day};
 pub(crate) use intake::opening::{StoredHours, check_hours, list_orders_outside_hours, localize_hours, put_hours};
 pub(crate) use intake::placing::{
     abandon_order, add_order, admit, cancel_order, collect_order, drain, fail_order, find_archived_by_number,
-    place_order, return_due_at, return_orders,
+    import_order, place_order, return_due_at, return_orders,
 };
 pub(crate) use intake::shops::{check_shop, find_order_owner};
 

@@ -72,7 +72,7 @@ pub enum Waiting {
     ToBeAnnounced,
     /// The kitchen has told the backend that it is about to start the order, and is waiting for an acknowledgement.
     ToBeCleared,
-    /// The order is long overdue, and a person must confirm that it is still wanted. Since rules version 8.
+    /// The order is long overdue, and a person must confirm that it is still wanted.
     ToBeConfirmed,
 }
 
@@ -121,7 +121,7 @@ pub struct Order {
     /// Order number: the index of the log entry that accepted it.
     pub number: u64,
     pub source: Source,
-    /// Name of the token that placed a local order. Since rules version 4.
+    /// Name of the token that placed a local order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub placed_by: Option<String>,
     /// The backend's assignment. None for a local order.
@@ -129,7 +129,7 @@ pub struct Order {
     pub assignment: Option<Assignment>,
     /// One item for each pizza.
     pub items: Vec<Item>,
-    /// The guest's note for the whole order. Since rules version 6.
+    /// The guest's note for the whole order.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub note: String,
     /// Orders with a higher priority go first.
@@ -146,7 +146,7 @@ pub struct Order {
     /// Promised completion time, in kitchen time.
     pub promised_at: Millis,
     /// 95th percentile of the completion time, as quoted when the order arrived. Set only for orders that are sampled to check the accuracy
-    /// of quotes. Since rules version 6.
+    /// of quotes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub quoted_p95_at: Option<Millis>,
     /// Kitchen time when the order was closed.
@@ -157,46 +157,46 @@ pub struct Order {
     pub reason: Option<String>,
     /// Pizzas discarded while making this order.
     pub discarded: Vec<DiscardedPizza>,
-    /// Display number, guest name and reference. Since rules version 6.
+    /// Display number, guest name and reference.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub ticket: crate::Ticket,
-    /// Requested ready time of a scheduled order, in milliseconds since 1970. Since rules version 6.
+    /// Requested ready time of a scheduled order, in milliseconds since 1970.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub ready_wall: Option<u64>,
-    /// True while a scheduled order has not yet entered the queue. Since rules version 6.
+    /// True while a scheduled order has not yet entered the queue.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub is_scheduled: bool,
-    /// Changes to the items. Since rules version 6.
+    /// Changes to the items.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub changes: super::intake::changes::Changes,
-    /// Kitchen time and wall-clock time at which the order was collected. Since rules version 6.
+    /// Kitchen time and wall-clock time at which the order was collected.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub collected: Option<(Millis, u64)>,
-    /// Time that has passed for the order outside kitchen time, and the decisions about it. Since rules version 8.
+    /// Time that has passed for the order outside kitchen time, and the decisions about it.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub delay: crate::Delay,
-    /// The receipt of the backend's assignment. Since rules version 8.
+    /// The receipt of the backend's assignment.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub receipt: String,
     /// Short number for staff and guests (`numbering`). 0 before rules version 8.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub daily_number: u32,
-    /// The items that no device makes. Since rules version 8.
+    /// The items that no device makes.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub sides: Vec<super::counter::sides::Side>,
-    /// Present if the order has been READY, and was opened again. Since rules version 8.
+    /// Present if the order has been READY, and was opened again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reopened: Option<super::counter::reopening::Recorded>,
-    /// The guest's allergy. Since rules version 10.
+    /// The guest's allergy.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub allergy: crate::allergens::Allergy,
-    /// The price of each different item when it was ordered. The items have no notes. Since rules version 10.
+    /// The price of each different item when it was ordered. The items have no notes.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub prices: Vec<(Item, crate::dish::Price)>,
-    /// The destination, and the guest's phone number. Since rules version 11.
+    /// The destination, and the guest's phone number.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub handover: crate::handover::Handover,
-    /// True once the guest has been erased. Since rules version 11.
+    /// True once the guest has been erased.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub is_erased: bool,
     /// The notes that a person has read, and whether the guest was asked about allergies. Since rules version 12.

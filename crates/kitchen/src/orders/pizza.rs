@@ -171,7 +171,7 @@ pub enum DiscardReason {
     Lost,
     /// The order was cancelled.
     Cancelled,
-    /// A camera went offline while inspecting the pizza, and the missing verdict may have been a rejection. Since rules version 7.
+    /// A camera went offline while inspecting the pizza, and the missing verdict may have been a rejection.
     VerdictLost,
 }
 
@@ -253,7 +253,6 @@ pub struct Judgement {
     pub verdict: Option<Verdict>,
     /// Kitchen time of the verdict.
     pub at: Millis,
-    /// Since rules version 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub photo: Option<crate::Photo>,
 }
@@ -283,7 +282,7 @@ pub struct PastAttempt {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub temp_dc: Option<i32>,
     /// True if the attempt's start or end time is only an estimate, because the report was late and contained no time measured by the
-    /// device. Since rules version 3.
+    /// device.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub is_estimated: bool,
 }
@@ -294,16 +293,15 @@ pub struct Pizza {
     pub id: PizzaId,
     pub order: OrderId,
     pub recipe: RecipeId,
-    /// The ordered item, if it has a size, options or a note. Since rules version 6.
+    /// The ordered item, if it has a size, options or a note.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub custom: Option<Box<Item>>,
-    /// Allergens in the recipe and in the selected options. Since rules version 6.
+    /// Allergens in the recipe and in the selected options.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub allergens: Allergens,
-    /// Since rules version 10.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub allergen_remarks: Option<Box<super::allergies::AllergenRemarks>>,
-    /// Ingredients used by the recipe and by the selected options. Since rules version 6.
+    /// Ingredients used by the recipe and by the selected options.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub uses: Amounts,
     /// Recipe version in effect when the pizza was started, or 0 if it has not been started.
@@ -315,13 +313,12 @@ pub struct Pizza {
     pub custody: Custody,
     /// Promised completion time, in kitchen time.
     pub promised_at: Millis,
-    /// True while the pizza's order is scheduled for later and not yet queued. Since rules version 6.
+    /// True while the pizza's order is scheduled for later and not yet queued.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub is_scheduled: bool,
     /// Priority, inherited from the order.
     pub priority: i8,
-    /// The pizza's head start in the queue: it is sorted as if it were due this much earlier. Before rules version 6, the head start was
-    /// the recipe's processing time. From version 6 on, it is always 0, so that an order's pizzas stay together.
+    /// Time by which the pizza moves ahead in the queue. Only pizzas from before rules version 6 have one.
     pub work_ms: Millis,
     /// Kitchen time when the dough goes stale.
     pub stale_at: Option<Millis>,
@@ -333,10 +330,10 @@ pub struct Pizza {
     pub bake_end: Option<Millis>,
     /// Kitchen time when the pizza will burn if left in the oven.
     pub burn_at: Option<Millis>,
-    /// Kitchen time when the oven reported the slot empty. Since rules version 3.
+    /// Kitchen time when the oven reported the slot empty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left_oven_at: Option<Millis>,
-    /// True once the oven has reported holding the pizza after a successful bake. Since rules version 10.
+    /// True once the oven has reported holding the pizza after a successful bake.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub was_seen_baked: bool,
     /// True if the oven reported a good bake while its thermometer was silent or showed a cold chamber. Since rules version 12.
@@ -364,7 +361,7 @@ pub struct Pizza {
 
 impl Pizza {
     /// Creates a queued pizza.
-    pub fn new(id: PizzaId, order: &crate::order::Order, item: Item, work_ms: Millis, now: Millis) -> Self {
+    pub fn new(id: PizzaId, order: &crate::order::Order, item: Item, now: Millis) -> Self {
         Self {
             id,
             order: order.id.clone(),
@@ -380,7 +377,7 @@ impl Pizza {
             promised_at: order.promised_at,
             is_scheduled: order.is_scheduled,
             priority: order.priority,
-            work_ms,
+            work_ms: 0,
             stale_at: None,
             oven: None,
             exit: None,

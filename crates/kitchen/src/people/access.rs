@@ -29,7 +29,7 @@ pub enum Role {
     Viewer,
     /// Can operate the kitchen.
     Operator,
-    /// Can place orders and request quotes. Intended for shop software. Since rules version 3.
+    /// Can place orders and request quotes. Intended for shop software.
     Shop,
     /// Can exchange orders and outcomes with the kitchen. Intended for the main backend in poll mode.
     Backend,
@@ -117,7 +117,7 @@ pub struct Token {
     /// True for a `backend` token that may also place orders, because it is older than the `shop` role.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub places_orders: bool,
-    /// True for a root token that an invitation has granted. Since rules version 8.
+    /// True for a root token that an invitation has granted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_root: bool,
 }

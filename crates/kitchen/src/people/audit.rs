@@ -116,11 +116,10 @@ pub(crate) fn record_request(
     let accepted = kitchen.scratch.allergies.accepted.take().map(|(order, conflicts)| {
         ("accept_allergen_conflicts", format!("orders/{order}"), Some(Detail::Conflicts { conflicts }.into()))
     });
-    for description in
-        describe(&entry.command).into_iter().chain(describe_withdrawals(kitchen, &entry.command)).chain(accepted)
+    for description in describe(&entry.command).into_iter().chain(describe_withdrawals(&entry.command)).chain(accepted)
     {
         let record = build_record(kitchen, entry, asked, result, description);
-        kitchen.scratch.archive.extend(kitchen.audit.append(&record, kitchen.leadership.rules(), archive));
+        kitchen.scratch.archive.extend(kitchen.audit.append(&record, archive));
     }
 }
 
@@ -135,15 +134,13 @@ pub(crate) fn record_removed_allergen(
     let asked = AuditContext { change: dishes, ..asked.clone() };
     let description = ("remove_allergen", format!("menu/allergens/{allergen}"), None);
     let record = build_record(kitchen, entry, &asked, &Ok(Reply::Done), description);
-    kitchen.scratch.archive.extend(kitchen.audit.append(&record, kitchen.leadership.rules(), archive));
+    kitchen.scratch.archive.extend(kitchen.audit.append(&record, archive));
 }
 
-/// Returns an audit log description for each order that the main backend cancels or revokes. Since rules version 4.
-fn describe_withdrawals(kitchen: &Kitchen, command: &Command) -> Vec<Description> {
+/// Returns an audit log description for each order that the main backend cancels or revokes.
+fn describe_withdrawals(command: &Command) -> Vec<Description> {
     let Command::FollowBackend(answer) = command else { return Vec::new() };
-    if !kitchen.rules().audits_backend_withdrawals() {
-        return Vec::new();
-    }
+
     let revoked = answer.revoked.iter().map(|(order, _)| (order, Message::from(OrderReason::Revoked)));
     let cancelled = answer.cancelled.iter().map(|(order, _, reason)| (order, Message::Verbatim(reason.clone())));
     // Deduplicate, because a response can list the same order more than once.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::audit::{AuditOutcome, AuditRecord, RECORDS_MAX};
 use crate::rows::encode;
 use crate::state::meta::keeps_in_meta;
-use crate::{Archive, Reply, Row, Rules};
+use crate::{Archive, Reply, Row};
 
 /// A part of the audit log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -90,14 +90,10 @@ keeps_in_meta!(AuditLog { last: audited, sections: audit_sections, sent: audit_s
 
 impl AuditLog {
     /// Returns the archive rows that append a record, and that delete the oldest one in its section if the section is full.
-    pub(super) fn append(&mut self, record: &AuditRecord, rules: Rules, archive: &dyn Archive) -> Vec<Row> {
+    pub(super) fn append(&mut self, record: &AuditRecord, archive: &dyn Archive) -> Vec<Row> {
         self.last += 1;
-        let (section, displaced) = if rules.divides_audit_log() {
-            let section = Section::of(record);
-            (section, self.make_room_in(section, archive))
-        } else {
-            (Section::Administration, self.last.checked_sub(RECORDS_MAX).filter(|oldest| *oldest > 0))
-        };
+        let section = Section::of(record);
+        let displaced = self.make_room_in(section, archive);
         let mut rows = vec![Row { key: section.archive_key(self.last), value: Some(encode(record)) }];
         rows.extend(displaced.map(|oldest| Row { key: section.archive_key(oldest), value: None }));
         rows

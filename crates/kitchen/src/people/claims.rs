@@ -1,4 +1,4 @@
-//! Lets robots keep a job until a person has said that they will do it. Since rules version 11.
+//! Lets robots keep a job until a person has said that they will do it.
 //!
 //! In a guarded cell, staff give notice before they reach in. A request for hands is thus only an alarm at first. It locks its station, and
 //! keeps robots from going home, once a person has claimed it. A claim is never taken back, because hands may be inside from then on.

@@ -57,9 +57,6 @@ impl Question {
 }
 
 pub(crate) fn find_clearance(kitchen: &Kitchen, station: &DeviceId) -> Clearance {
-    if !kitchen.rules().locks_stations() {
-        return Clearance::NeedsStop;
-    }
     if !kitchen.locks.contains(station) && !schedule::is_on_hold(kitchen, station) {
         let is_hold_enough = !may_retreat(kitchen, station) && !may_ignore_hold(kitchen, station);
         return if is_hold_enough { Clearance::NeedsHold } else { Clearance::NeedsStop };

@@ -86,9 +86,7 @@ impl Holds {
         wall: u64,
     ) -> Result<bool, Denial> {
         let mut holds = self.on(target).to_vec();
-        if !rules.records_hold_owners() {
-            return Ok(false);
-        }
+
         if rules.signs_holds() && !caller.reason.trim().is_empty() {
             holds.retain(|hold| hold.owner == caller.actor || !caller.overrides.contains(&hold.owner));
             holds

@@ -42,9 +42,9 @@ pub enum Question {
         /// Epoch reported by the device.
         seen: Epoch,
     },
-    /// Devices are sending heartbeats but not following instructions. Since rules version 5.
+    /// Devices are sending heartbeats but not following instructions.
     DevicesUncontrolled { devices: Vec<DeviceId>, cause: Uncontrolled },
-    /// Another cluster with the same kitchen name is using the same brokers. Since rules version 5.
+    /// Another cluster with the same kitchen name is using the same brokers.
     AnotherCluster { own: Option<ClusterId>, rival: Rival, has_yielded: bool },
     /// An emergency stop was pressed. An operator must confirm that it is safe to resume.
     EmergencyStop {
@@ -56,7 +56,7 @@ pub enum Question {
     /// A pizza must be removed from the counter. Either the pizza was rejected after it was packed, or it was packed even though the
     /// kitchen had already replaced it with a remake.
     RemoveFromCounter { pizza: PizzaId },
-    /// A robot and an oven disagree about a slot. The slot is not used until a person has checked it. Since rules version 3.
+    /// A robot and an oven disagree about a slot. The slot is not used until a person has checked it.
     SlotDisputed {
         /// Pizza that the robot was working on.
         pizza: PizzaId,
@@ -64,30 +64,30 @@ pub enum Question {
         place: Place,
         claim: Claim,
     },
-    /// A discarded pizza is still in an oven, and no robot can take it out. Since rules version 3.
+    /// A discarded pizza is still in an oven, and no robot can take it out.
     RemoveFromOven { pizza: PizzaId, place: Place },
-    /// A pizza has left a conveyor oven without being picked up by a robot. Since rules version 5.
+    /// A pizza has left a conveyor oven without being picked up by a robot.
     PizzaFell { device: DeviceId },
-    /// An ingredient is running out. Since rules version 6.
+    /// An ingredient is running out.
     Refill(crate::menu::Refill),
-    /// An oven has been too cold for longer than `preheat_ms`. Since rules version 8.
+    /// An oven has been too cold for longer than `preheat_ms`.
     ColdOven { device: DeviceId },
-    /// An order is long overdue. It is not started until a person confirms it. Since rules version 8.
+    /// An order is long overdue. It is not started until a person confirms it.
     OrderOverdue { order: OrderId },
-    /// No oven can bake a recipe that open orders need. Since rules version 8.
+    /// No oven can bake a recipe that open orders need.
     NoOven(crate::Stranded),
-    /// Packed pizzas have waited for longer than their recipes allow. Since rules version 8.
+    /// Packed pizzas have waited for longer than their recipes allow.
     HoldingLimit { order: OrderId, pizzas: Vec<PizzaId> },
-    /// A device is due for cleaning. Unless `is_drained` is true, it keeps working. Since rules version 8.
+    /// A device is due for cleaning. Unless `is_drained` is true, it keeps working.
     Cleaning { device: DeviceId, is_drained: bool },
-    /// Dishes no longer declare an allergen. Since rules version 9.
+    /// Dishes no longer declare an allergen.
     AllergenRemoved(crate::menu::RemovedAllergen),
-    /// The menu comes from a backup, so it lacks any allergen that was added later. Since rules version 9.
+    /// The menu comes from a backup, so it lacks any allergen that was added later.
     MenuRestored {
         /// Wall-clock time of the backup's last entry.
         as_of_wall: u64,
     },
-    /// A robot has stopped during a transfer, and may still be in its place. Since rules version 10.
+    /// A robot has stopped during a transfer, and may still be in its place.
     RobotInTheWay {
         robot: DeviceId,
         /// The robot's own gripper if it may be in any place that it reaches.
@@ -95,15 +95,15 @@ pub enum Question {
         /// True if the kitchen still sends the robot home as soon as it can. Staff are then told to keep away from it.
         may_go_home: bool,
     },
-    /// Dishes of an order conflict with its guest's allergy, so it can't be handed out. Since rules version 10.
+    /// Dishes of an order conflict with its guest's allergy, so it can't be handed out.
     AllergyConflict { order: OrderId, conflicts: BTreeSet<Conflict> },
-    /// Orders that have not been handed out have gained an allergen. Since rules version 10.
+    /// Orders that have not been handed out have gained an allergen.
     AllergenAdded(crate::orders::allergies::AddedAllergens),
-    /// A pizza with a good bake has left an oven that no robot could unload. Since rules version 10.
+    /// A pizza with a good bake has left an oven that no robot could unload.
     PizzaTakenOut { pizza: PizzaId, place: Place },
-    /// A guest's words may be about an allergy, so the order can't be handed out. Since rules version 11.
+    /// A guest's words may be about an allergy, so the order can't be handed out.
     AllergyUnread { order: OrderId, words: BTreeSet<String> },
-    /// A guest has received a dish that has since gained an allergen which they avoid. Since rules version 11.
+    /// A guest has received a dish that has since gained an allergen which they avoid.
     AllergenServed { order: OrderId, conflicts: BTreeSet<Conflict> },
     /// Neither its oven nor a camera has confirmed the bake of a packed pizza. Since rules version 12.
     BakeUnconfirmed { order: OrderId, pizza: PizzaId },
@@ -281,7 +281,7 @@ pub enum Decision {
     GiveUp,
     /// The requested work is done.
     Resolved,
-    /// Take over the devices from another cluster. Since rules version 5.
+    /// Take over the devices from another cluster.
     TakeOver,
     /// The pizzas go to the guest as they are. This decision and those below were added in rules version 8.
     HandOut,
@@ -310,10 +310,10 @@ pub struct Incident {
     /// Kitchen time when the incident times out. None if it stays open until resolved.
     pub decides_itself_at: Option<Millis>,
     pub answer: Option<Answer>,
-    /// Present if the incident is about a pizza, and may outlast its order. Since rules version 8.
+    /// Present if the incident is about a pizza, and may outlast its order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subject: Option<Subject>,
-    /// The latest photo of a pizza that must be judged. Since rules version 8.
+    /// The latest photo of a pizza that must be judged.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub photo: Option<crate::Photo>,
     /// True while no person has said that they will reach in. Only in a guarded cell, since rules version 11.

@@ -271,9 +271,7 @@ fn handle_pizza_found(kitchen: &mut Kitchen, pizza: PizzaId, place: &Place) {
 
 fn person_cleared(kitchen: &mut Kitchen, place: &Place) {
     // Tell the device that the lane was cleared. Otherwise, a device that has no sensor would keep reporting the lane's old contents.
-    if kitchen.rules().tells_devices_of_cleared_lanes()
-        && kitchen.devices.lane(place).is_some_and(|lane| lane.content.is_some())
-    {
+    if kitchen.devices.lane(place).is_some_and(|lane| lane.content.is_some()) {
         work::instruct(kitchen, &place.device, Op::ClearLane(place.lane), kitchen.settings().start_within_ms);
     }
     kitchen.devices.note_lane_cleared(place);

@@ -1,4 +1,4 @@
-//! Keeps robots out of a station while a person is asked to reach in. Since rules version 9.
+//! Keeps robots out of a station while a person is asked to reach in.
 //!
 //! A station is a whole device or shelf. The kitchen locks one by itself only if that costs no food, because the station can't work
 //! anyway. Any other station must be put on hold by a person. A lock lasts until the question is answered, even if a robot could do the job
@@ -44,9 +44,6 @@ impl Locks {
 
 /// Locks and unlocks the stations, according to the open questions.
 pub(crate) fn review_locks(kitchen: &mut Kitchen) {
-    if !kitchen.rules().locks_stations() {
-        return;
-    }
     super::claims::review_claims(kitchen);
     let open = kitchen.incidents.open().filter_map(|i| Some((find_lockable(i)?.clone(), i.id)));
     let asked: BTreeMap<DeviceId, u64> = open.collect();

@@ -1,4 +1,4 @@
-//! Makes a question louder the longer it stays unanswered, and finally tells the backend. Since rules version 9.
+//! Makes a question louder the longer it stays unanswered, and finally tells the backend.
 
 use crate::feed::News;
 use crate::table::{Table, owns_rows};
@@ -105,9 +105,6 @@ fn name_subject(kitchen: &Kitchen, question: &Question) -> DeviceId {
 
 /// Tells the backend of each question that has waited too long. Such an escalation has no failures.
 pub(crate) fn escalate_questions(kitchen: &mut Kitchen) {
-    if !kitchen.rules().escalates_questions() {
-        return;
-    }
     let describe = |incident: &Incident| {
         let limit_ms = if stops_work(kitchen, &incident.question) { ESCALATE_BLOCKING_MS } else { ESCALATE_MS };
         (name_subject(kitchen, &incident.question), incident.raised_at, limit_ms)

@@ -50,6 +50,5 @@ fn resume_zone(kitchen: &mut Kitchen, zone: &str, caller: &AuditContext) -> Resu
 /// Returns the ID of an open incident that keeps this zone on hold.
 fn find_emergency_stop(kitchen: &Kitchen, name: &str) -> Option<u64> {
     let is_here = |question: &Question| matches!(question, Question::EmergencyStop { zone, .. } if zone == name);
-    let incident = kitchen.incidents.open().find(|incident| is_here(&incident.question))?;
-    (kitchen.rules().keeps_emergency_holds()).then_some(incident.id)
+    kitchen.incidents.open().find(|incident| is_here(&incident.question)).map(|incident| incident.id)
 }

@@ -1,5 +1,5 @@
 //! Decides whether another arm is in the way at a place: one that has stopped there, or one that uses the oven's only door. Every
-//! transfer must pass `may_enter`. This module changes nothing. Since rules version 10.
+//! transfer must pass `may_enter`. This module changes nothing.
 
 use serde::{Deserialize, Serialize};
 
@@ -71,7 +71,7 @@ fn list_transfers<'k>(kitchen: &'k Kitchen, place: &'k Place, side: Side) -> imp
 
 /// Returns true if a robot may be sent to this place now.
 pub(crate) fn may_enter(kitchen: &Kitchen, place: &Place, side: Side) -> bool {
-    !kitchen.rules().tracks_stopped_robots() || find_robot_in_the_way(kitchen, place, side).is_none()
+    find_robot_in_the_way(kitchen, place, side).is_none()
 }
 
 pub(crate) fn find_robot_in_the_way<'k>(kitchen: &'k Kitchen, place: &'k Place, side: Side) -> Option<&'k DeviceId> {
@@ -102,10 +102,9 @@ pub(crate) fn is_exit_barred(kitchen: &Kitchen, slot: &Place, now: Millis) -> bo
     let is_stalled = |attempt: &Attempt| {
         attempt.state == AttemptState::Unknown || (attempt.started_at.is_some() && stands(&attempt.device))
     };
-    kitchen.rules().tracks_stopped_robots()
-        && (stays_at(kitchen, slot, Side::Exit)
-            || list_stopped(kitchen, slot, Side::Exit).any(|(gripper, _)| stands(&gripper.device))
-            || list_transfers(kitchen, slot, Side::Exit).any(is_stalled))
+    stays_at(kitchen, slot, Side::Exit)
+        || list_stopped(kitchen, slot, Side::Exit).any(|(gripper, _)| stands(&gripper.device))
+        || list_transfers(kitchen, slot, Side::Exit).any(is_stalled)
 }
 
 /// Like `is_exit_barred`, but only once the robot's task has ended.
@@ -159,7 +158,7 @@ pub(crate) fn measure_until_door_is_free(kitchen: &Kitchen, oven: &DeviceId) -> 
 /// Invariant: no task is opened where another arm may be, or for a robot that has stopped in a place.
 pub(crate) fn check_access(k: &Kitchen) -> Result<(), String> {
     let is_new = |attempt: &&Attempt| attempt.instruction.index == k.index() && !attempt.id.task.is_home();
-    for attempt in k.attempts.values().filter(is_new).filter(|_| k.rules().tracks_stopped_robots()) {
+    for attempt in k.attempts.values().filter(is_new) {
         let side = Side::of(attempt.id.task.job);
         let is_shared = |place| list_stopped(k, place, side).count() + list_transfers(k, place, side).count() > 1;
         if is_immobilized(k, &attempt.device) || attempt.touches.get(1).is_some_and(is_shared) {

@@ -1,6 +1,6 @@
 //! Manages exits. An exit reserves an after-oven robot to unload a pizza. The reservation is made before the pizza goes into the oven.
 
-use super::robot::{Pacing, Robot};
+use super::robot::Robot;
 use super::{conveyor, reservations};
 use crate::ids::{DeviceId, Millis, PizzaId};
 use crate::pizza::{Exit, Pizza, PizzaState};
@@ -31,7 +31,7 @@ pub(crate) fn renew_exits(kitchen: &mut Kitchen) {
 fn find_replacement_exit(kitchen: &Kitchen, pizza: &Pizza) -> Option<Exit> {
     let recipe = &conveyor::recipe_in_oven(kitchen, pizza)?;
     let bake_end = pizza.bake_end.unwrap_or(kitchen.now());
-    let mut robots = reservations::plan_robots(kitchen, Pacing::Mean);
+    let mut robots = reservations::plan_robots(kitchen);
     robots.retain(|robot| kitchen.devices.get(robot.id).is_some_and(|device| reaches_oven(device, pizza)));
     let offer = |(n, robot): (usize, &Robot<'_>)| {
         let span = robot.exit_ms(recipe);
@@ -82,7 +82,7 @@ pub(super) fn is_exit_doubtful(kitchen: &Kitchen, exit: &Exit, loading: Option<P
 /// Returns true if the robot can get a baked pizza out of its gripper: by finishing it, or by passing it on through a shelf.
 pub(super) fn can_release(kitchen: &Kitchen, robot: &Device) -> bool {
     let passes = || kitchen.settings().shelves.keys().any(|shelf| robot.facts.passes_to(shelf));
-    robot.facts.can(Action::Finish) || (kitchen.rules().plans_paths() && passes())
+    robot.facts.can(Action::Finish) || passes()
 }
 
 fn reaches_oven(robot: &Device, pizza: &Pizza) -> bool {

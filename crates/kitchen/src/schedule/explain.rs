@@ -5,7 +5,7 @@ use crate::ids::{DeviceId, Millis};
 use crate::order::Waiting;
 use crate::paths::Gap;
 use crate::pizza::{Pizza, PizzaState, Place};
-use crate::{Action, Attempt, AttemptState, Device, Kitchen, PizzaId, backend, devices, legacy, menu, status};
+use crate::{Action, Attempt, AttemptState, Device, Kitchen, PizzaId, backend, devices, menu, status};
 
 use super::access::{self, Side};
 use super::conveyor::EntryWait;
@@ -184,16 +184,16 @@ fn idle_before(kitchen: &Kitchen, id: &DeviceId) -> Explanation {
         );
     }
 
-    let Some(lane) = kitchen.devices.get(id).and_then(Device::free_lane) else {
+    if kitchen.devices.get(id).and_then(Device::free_lane).is_none() {
         return why("lane-taken", "its lane is occupied".to_owned(), None);
-    };
+    }
     if let Some(why) = outlook::explain_planned_prep(kitchen) {
         return why;
     }
     if devices::has_layout(kitchen) {
         return why("no-path", "no queued pizza has a complete path".to_owned(), None);
     }
-    legacy::scheduler::explain_next_prep(kitchen, &waiting, Place { device: id.clone(), lane })
+    why("no-slot", "no oven slot is available".to_owned(), None)
 }
 
 fn idle_oven(kitchen: &Kitchen) -> Explanation {
@@ -366,5 +366,8 @@ fn why_not_loaded(kitchen: &Kitchen, pizza: &Pizza) -> Explanation {
     if devices::has_layout(kitchen) {
         return why("no-path", format!("{id} is waiting: no working devices lead from its place to the counter"), None);
     }
-    legacy::scheduler::explain_next_load(kitchen, pizza, recipe)
+    if status::can_bake_and_finish(kitchen) {
+        return why("slots-taken", format!("{id} is waiting for an oven slot"), None);
+    }
+    why("no-exit", format!("{id} is waiting: no oven or no after-oven robot is available"), None)
 }

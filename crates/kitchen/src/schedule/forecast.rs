@@ -2,7 +2,7 @@
 
 use super::{limit, outlook};
 use crate::limit::steady_rate;
-use crate::{Item, Kitchen, Millis, Recipe, legacy};
+use crate::{Item, Kitchen, Millis, Recipe};
 
 /// Expected time from now until an order is ready.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,10 +23,7 @@ pub(crate) fn quote(kitchen: &Kitchen, items: &[Item], priority: i8, promise_ms:
         return Some(Quote { p50_ms: 0, p95_ms: 0, pizzas_ahead: 0 });
     }
     let promised_at = kitchen.now() + promise_ms.unwrap_or(kitchen.settings().promise_ms);
-    if kitchen.rules().quotes_from_futures() {
-        return outlook::quote_from_futures(kitchen, &recipes, priority, promised_at);
-    }
-    legacy::scheduler::quote(kitchen, &recipes, priority, promised_at)
+    outlook::quote_from_futures(kitchen, &recipes, priority, promised_at)
 }
 
 /// Estimates the time to finish all open pizzas plus `items`, assuming that the line runs at its steady-state throughput. The cost of

@@ -123,7 +123,7 @@ pub(crate) fn reserve(kitchen: &mut Kitchen, entry: Entry) {
 
 /// Returns the maximum time that a robot can take to put a pizza into an oven.
 fn loaded_within_ms(kitchen: &Kitchen, pizza: &Pizza, recipe: &Recipe) -> Millis {
-    let robot = pizza.place().filter(|_| kitchen.rules().lets_bakes_await_slow_loads());
-    let watchdog_ms = robot.map_or(0, |p| work::watchdog_ms(kitchen, &p.device, Action::Load, recipe.transfer_ms));
+    let watchdog_ms =
+        pizza.place().map_or(0, |p| work::watchdog_ms(kitchen, &p.device, Action::Load, recipe.transfer_ms));
     watchdog_ms.max(2 * recipe.transfer_ms)
 }

@@ -1,5 +1,4 @@
-//! Keeps robots out of ovens and shelves that are on hold, in maintenance or locked, because a person may be working there. Since rules
-//! version 4.
+//! Keeps robots out of ovens and shelves that are on hold, in maintenance or locked, because a person may be working there.
 //!
 //! A transfer that has started is completed, so that the arm does not stop inside a hot oven. Only a lock ends it (`people::locks`).
 
@@ -12,8 +11,7 @@ use crate::{DeviceId, Kitchen, work};
 /// Returns true if no robot may reach into this place.
 pub(crate) fn is_off_limits(kitchen: &Kitchen, place: &Place) -> bool {
     let in_maintenance = || kitchen.devices.get(&place.device).is_some_and(|d| d.standing == Standing::Maintenance);
-    kitchen.locks.contains(&place.device)
-        || (kitchen.rules().keeps_robots_out_of_held_places() && (kitchen.is_held(&place.device) || in_maintenance()))
+    kitchen.locks.contains(&place.device) || kitchen.is_held(&place.device) || in_maintenance()
 }
 
 /// Returns true if a person or an emergency stop keeps robots away from a device or a shelf. A shelf has no zone.

@@ -48,8 +48,7 @@ fn list_usable_ovens(kitchen: &Kitchen) -> Vec<&Device> {
 
 fn is_bakeable(kitchen: &Kitchen, ovens: &[&Device], pizza: &Pizza) -> bool {
     let recipe = kitchen.recipes.for_pizza(pizza);
-    !kitchen.rules().starts_only_bakeable_pizzas()
-        || recipe.is_some_and(|recipe| ovens.iter().any(|oven| devices::may_bake(kitchen, oven, recipe)))
+    recipe.is_some_and(|recipe| ovens.iter().any(|oven| devices::may_bake(kitchen, oven, recipe)))
 }
 
 pub(crate) fn is_begun(kitchen: &Kitchen, pizza: &Pizza) -> bool {

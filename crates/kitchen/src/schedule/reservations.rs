@@ -3,17 +3,16 @@
 use std::collections::BTreeMap;
 
 use super::exits;
-use super::robot::{Pacing, Robot, Span, margin};
+use super::robot::{Robot, Span, margin};
 use crate::learned::Pace;
 use crate::{Action, Device, DeviceId, Kitchen, Pizza, PizzaState, devices, work};
 
-/// Returns the timetable of each robot that may take exits, at the given speed.
-pub(crate) fn plan_robots<'k>(kitchen: &'k Kitchen, pace: Pacing) -> Vec<Robot<'k>> {
+/// Returns the timetable of each robot that may take exits.
+pub(crate) fn plan_robots<'k>(kitchen: &'k Kitchen) -> Vec<Robot<'k>> {
     let robot = |d: &'k Device| Robot {
         id: &d.id,
-        unload: pace.of(kitchen.learned.find(&d.id, Action::Unload).map_or(Pace::default(), |l| l.overall)),
+        unload: kitchen.learned.find(&d.id, Action::Unload).map_or(Pace::default(), |l| l.overall),
         declared_unload_ms: devices::provisional_ms(kitchen, &d.id, Action::Unload),
-        pace,
         finish: kitchen.learned.find(&d.id, Action::Finish),
         spans: Vec::new(),
     };
@@ -79,7 +78,7 @@ fn reserved_span(kitchen: &Kitchen, pizza: &Pizza, robot: &Robot<'_>) -> Option<
         PizzaState::Unloading => (now, pizza.since + robot.exit_ms(recipe)),
         _ => {
             let begun = if pizza.state == PizzaState::Finishing { pizza.since } else { now };
-            (now, begun + robot.pace.learned(robot.finish, &recipe.id).mean_ms(recipe.finish_ms))
+            (now, begun + robot.find_finishing_pace(recipe).mean_ms(recipe.finish_ms))
         }
     };
     Some((span.0, span.1.max(now + 1)))

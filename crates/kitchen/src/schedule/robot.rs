@@ -3,7 +3,7 @@
 //! The timetable takes the observed variation in timing into account: each reservation is padded at both ends, in case the pizza is early
 //! or late.
 
-use crate::ids::{DeviceId, Millis, RecipeId};
+use crate::ids::{DeviceId, Millis};
 use crate::learned::{Learned, Pace};
 
 use crate::recipe::{Gate, Recipe};
@@ -22,31 +22,8 @@ pub(crate) struct Robot<'k> {
     /// The robot's declared unload time. Set to 0 once the kitchen has learned the robot's actual speed.
     pub declared_unload_ms: Millis,
     pub finish: Option<&'k Learned>,
-    pub pace: Pacing,
     /// Busy periods, sorted by start time.
     pub spans: Vec<Span>,
-}
-
-/// Assumed speed of the devices.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Pacing {
-    /// The observed mean, with a margin for delays.
-    Mean,
-    /// The 90th percentile of the observed times, for every step.
-    Slow,
-}
-
-impl Pacing {
-    pub fn of(self, pace: Pace) -> Pace {
-        match self {
-            Self::Mean => pace,
-            Self::Slow => Pace { mean: pace.p90_ms(1_000) as u32, deviation: 0, ..pace },
-        }
-    }
-
-    pub fn learned(self, learned: Option<&Learned>, recipe: &RecipeId) -> Pace {
-        self.of(learned.map_or(Pace::default(), |l| l.pace(recipe)))
-    }
 }
 
 /// Returns the safety margin to add at each end of a robot's reservation for unloading, in case the bake ends early or late. The margin is
@@ -66,9 +43,13 @@ impl<'k> Robot<'k> {
     /// need.
     pub fn exit(&self, recipe: &Recipe) -> (Millis, Millis) {
         let verdict_ms = if recipe.gates.bake == Gate::None { 0 } else { VERDICT_MS };
-        let finish = self.pace.learned(self.finish, &recipe.id);
+        let finish = self.find_finishing_pace(recipe);
         let span = self.unload_ms(recipe) + verdict_ms + finish.mean_ms(recipe.finish_ms);
         (span, finish.spread_ms(recipe.finish_ms))
+    }
+
+    pub fn find_finishing_pace(&self, recipe: &Recipe) -> Pace {
+        self.finish.map_or(Pace::default(), |learned| learned.pace(&recipe.id))
     }
 
     pub fn unload_ms(&self, recipe: &Recipe) -> Millis {

@@ -1,4 +1,4 @@
-//! Frees a shared arm that can't load its raw pizza, for example because the oven has failed or a verdict is pending. Since rules version 8.
+//! Frees a shared arm that can't load its raw pizza, for example because the oven has failed or a verdict is pending.
 //!
 //! The raw pizza is thrown away shortly before a baked one would burn. Otherwise, the ovens would fill with burnt pizzas that the arm can't
 //! remove.
@@ -35,8 +35,7 @@ pub(crate) fn free_blocked_arms(kitchen: &mut Kitchen) {
 pub(super) fn can_be_freed(kitchen: &Kitchen, arm: &Device) -> bool {
     let is_raw = |pizza: &Pizza| pizza.state == PizzaState::Prepped && pizza.gate.is_some();
     let held = arm.lanes.values().next().and_then(|lane| lane.content);
-    kitchen.rules().counts_usable_devices()
-        && matches!(held, Some(Content::Pizza(id)) if kitchen.pizzas.get(&id).is_some_and(is_raw))
+    matches!(held, Some(Content::Pizza(id)) if kitchen.pizzas.get(&id).is_some_and(is_raw))
         && arm.facts.is_shared_arm()
         && arm.facts.can(Action::Discard)
         && exits::can_release(kitchen, arm)

@@ -8,13 +8,13 @@ use crate::outbox::Params;
 use crate::pizza::{Pizza, Place};
 use crate::recipe::Recipe;
 use crate::report::Job;
-use crate::{Action, Device, Kitchen, devices, legacy, work};
+use crate::{Action, Device, Kitchen, devices, work};
 
 /// Shelves a pizza if that frees its robot to save another pizza from burning. Returns false if the pizza should be finished instead.
 pub(super) fn shelve(kitchen: &mut Kitchen, pizza: &Pizza, gripper: &Place, recipe: &Recipe) -> bool {
     let Some(robot) = kitchen.devices.get(&gripper.device) else { return false };
-    let must_pass = kitchen.rules().plans_paths() && !robot.facts.can(Action::Finish);
-    if !(must_pass || robot.facts.can(Action::Shelve) && shelving_prevents_burn(kitchen, &robot.id, pizza, recipe)) {
+    let must_pass = !robot.facts.can(Action::Finish);
+    if !(must_pass || robot.facts.can(Action::Shelve) && outlook::should_shelve(kitchen, &robot.id, recipe)) {
         return false;
     }
     let Some(slot) = choose_shelf_slot(kitchen, robot) else { return must_pass };
@@ -27,9 +27,7 @@ pub(super) fn shelve(kitchen: &mut Kitchen, pizza: &Pizza, gripper: &Place, reci
 /// Prefers a shelf that has a working finisher. The shelves of a robot that passes its pizzas on are reserved for such robots.
 fn choose_shelf_slot(kitchen: &Kitchen, robot: &Device) -> Option<Place> {
     let works = |device: &Device| kitchen.is_available(device);
-    let any = |holds: &dyn Fn(&Device) -> bool| {
-        kitchen.rules().plans_paths() && kitchen.devices.values().any(|d| holds(d) && works(d))
-    };
+    let any = |holds: &dyn Fn(&Device) -> bool| kitchen.devices.values().any(|d| holds(d) && works(d));
     let may_use = |shelf: &DeviceId| {
         robot.facts.can_at(Action::Shelve, shelf)
             && (robot.facts.passes_to(shelf) || !any(&|other| other.facts.passes_to(shelf)))
@@ -39,14 +37,6 @@ fn choose_shelf_slot(kitchen: &Kitchen, robot: &Device) -> Option<Place> {
         .filter(|slot| may_use(&slot.device) && !off_limits::is_off_limits(kitchen, slot))
         .filter(|slot| access::may_enter(kitchen, slot, Side::Entry));
     slots.min_by_key(|slot| !any(&|other| other.facts.finishes_from(&slot.device)))
-}
-
-/// Returns true if shelving this pizza instead of finishing it would keep another one from burning.
-fn shelving_prevents_burn(kitchen: &Kitchen, robot: &DeviceId, pizza: &Pizza, recipe: &Recipe) -> bool {
-    if kitchen.rules().plans_with_futures() {
-        return outlook::should_shelve(kitchen, robot, recipe);
-    }
-    legacy::scheduler::shelving_prevents_burn(kitchen, robot, pizza, recipe)
 }
 
 /// Sends idle robots to fetch shelved pizzas, unless the robots are needed elsewhere.
@@ -59,12 +49,7 @@ pub(crate) fn fetch_shelved(kitchen: &mut Kitchen) {
         }
         let idle = |d: &Device| {
             let gripper = unload::find_free_gripper(kitchen, d, &slot).filter(|_| d.facts.can(Action::Finish))?;
-            let needed = if kitchen.rules().plans_with_futures() {
-                !outlook::may_fetch(kitchen, &d.id, &recipe)
-            } else {
-                unload::is_needed_elsewhere(kitchen, &d.id, &pizza, &recipe)
-            };
-            (!needed).then_some(gripper)
+            outlook::may_fetch(kitchen, &d.id, &recipe).then_some(gripper)
         };
         let Some(gripper) = kitchen.devices.values().find_map(idle) else {
             // In a layout, another robot may reach the next pizza.

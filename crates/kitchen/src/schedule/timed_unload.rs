@@ -20,9 +20,6 @@ const PUNCTUAL_PERMILLE: u32 = 20;
 /// Schedules timed unloads, starting with the bake that ends first. Cancels a timed unload if its robot is needed for a more urgent
 /// pizza or is no longer available.
 pub(crate) fn schedule_timed_unloads(kitchen: &mut Kitchen) {
-    if !kitchen.rules().times_unloads() {
-        return;
-    }
     let mut in_ovens = kitchen.pizzas.ids_in(&[PizzaState::Baking, PizzaState::Baked]);
     in_ovens.sort_by_key(|id| kitchen.pizzas.get(id).map(|pizza| pizza.bake_end));
     let mut is_next = true;
@@ -75,13 +72,9 @@ fn ends_on_time(kitchen: &Kitchen, bake: &Attempt) -> bool {
 }
 
 /// Returns true if the robot may unload on a timer. The pizza is tied to that robot while it waits. Its window (how long it may stay in the
-/// oven after baking) must therefore cover that wait, and a second unload. Before rules version 11, it also had to cover the robot's time
-/// limit.
+/// oven after baking) must therefore cover that wait, and a second unload.
 fn may_unload_on_timer(kitchen: &Kitchen, robot: &Device, bake: &Attempt, recipe: &Recipe) -> bool {
-    let unload_ms = match kitchen.rules().times_unloads_by_recipe() {
-        true => 2 * recipe.transfer_ms,
-        false => work::watchdog_ms(kitchen, &robot.id, Action::Unload, recipe.transfer_ms),
-    };
+    let unload_ms = 2 * recipe.transfer_ms;
     let rescue_ms = work::proof_ms(kitchen, &robot.id, unload_ms, true) + recipe.transfer_ms;
     robot.facts.kind == DeviceKind::AfterOven
         && robot.facts.orphan_ms > 0

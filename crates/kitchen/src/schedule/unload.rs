@@ -62,9 +62,7 @@ pub(super) fn unloader(kitchen: &Kitchen, pizza: &Pizza, recipe: &Recipe) -> Opt
         return None;
     }
     let slot = pizza.oven.as_ref().filter(|slot| access::may_enter(kitchen, slot, Side::Exit))?;
-    let gripper = |d: &Device| {
-        find_free_gripper(kitchen, d, slot).filter(|_| exits::can_release(kitchen, d) || !kitchen.rules().plans_paths())
-    };
+    let gripper = |d: &Device| find_free_gripper(kitchen, d, slot).filter(|_| exits::can_release(kitchen, d));
     let reserved = pizza.exit.as_ref().and_then(|e| kitchen.devices.get(&e.device));
     if let Some(place) = reserved.and_then(gripper) {
         return Some(place);

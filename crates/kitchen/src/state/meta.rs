@@ -37,19 +37,19 @@ pub struct Meta {
     pub open_pizzas: u32,
     /// Earliest time at which a postponed step can start.
     pub replan_at: Option<Millis>,
-    /// Time at which scheduled orders are next reviewed. Since rules version 6.
+    /// Time at which scheduled orders are next reviewed.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub review_at: Option<Millis>,
-    /// Kitchen time at which the kitchen last recovered from an outage of unknown length. Since rules version 6.
+    /// Kitchen time at which the kitchen last recovered from an outage of unknown length.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub outage_at: Option<Millis>,
-    /// How much of that outage has been counted towards the open orders. Since rules version 8.
+    /// How much of that outage has been counted towards the open orders.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub outage_count: Option<crate::orders::outage::OutageCount>,
-    /// Earliest kitchen time at which an open order may become overdue. Since rules version 8.
+    /// Earliest kitchen time at which an open order may become overdue.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub overdue_at: Option<Millis>,
-    /// True until a new kitchen has received its configured settings and all of its configured menu. Since rules version 8.
+    /// True until a new kitchen has received its configured settings and all of its configured menu.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub is_setting_up: bool,
     /// Sequence number of the latest attempt at a discard job. Attempts at other jobs are counted per pizza. That is not possible for
@@ -71,10 +71,10 @@ pub struct Meta {
     /// Number of completed orders, as `[on time, late]`.
     #[serde(default)]
     pub promises: [u64; 2],
-    /// Accuracy of past forecasts. Since rules version 6.
+    /// Accuracy of past forecasts.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub calibration: schedule::outlook::Calibration,
-    /// Failure statistics for the after-oven robots. Since rules version 6.
+    /// Failure statistics for the after-oven robots.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub reliability: devices::variation::Reliability,
     /// Times at which the most recent pizzas were packed, oldest first.
@@ -90,16 +90,16 @@ pub struct Meta {
     /// Sequence number of the last record in the audit log.
     #[serde(default)]
     pub audited: u64,
-    /// Sizes of the audit log's sections. Since rules version 4.
+    /// Sizes of the audit log's sections.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub audit_sections: [audit::SectionSize; audit::Section::ALL.len()],
-    /// Number of the last audit record that was delivered to the syslog server. Since rules version 4.
+    /// Number of the last audit record that was delivered to the syslog server.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub audit_sent: u64,
-    /// Number of the last webhook delivery. Since rules version 6.
+    /// Number of the last webhook delivery.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub deliveries: u64,
-    /// Maximum duration of a bake in any oven. Since rules version 3.
+    /// Maximum duration of a bake in any oven.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bake_ms_max: Option<Millis>,
     /// Number of orders deleted from the archive.
@@ -108,10 +108,10 @@ pub struct Meta {
     /// The `Order::number` of the last order that was deleted from the archive.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub orders_let_go_upto: u64,
-    /// This cluster's identity and its claim to the devices. Since rules version 5.
+    /// This cluster's identity and its claim to the devices.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub cluster: cluster::Cluster,
-    /// The last daily number. Since rules version 8.
+    /// The last daily number.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub daily_count: crate::orders::numbering::DailyCount,
 }

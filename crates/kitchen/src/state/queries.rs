@@ -16,7 +16,7 @@ impl Kitchen {
     }
 
     /// Returns true if a device is alive but has not yet reported to the node that is now in charge. Its reports to the previous node may
-    /// be stale. Since rules version 3.
+    /// be stale.
     pub fn has_yet_to_report(&self, id: &DeviceId) -> bool {
         devices::has_yet_to_report(self, id)
     }

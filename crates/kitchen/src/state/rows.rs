@@ -121,7 +121,7 @@ pub fn rules_in(meta: Option<&[u8]>) -> Result<Rules, String> {
         #[serde(default)]
         rules: Rules,
     }
-    meta.map_or(Ok(Rules::FIRST), |meta| decode::<RulesField>(meta).map(|meta| meta.rules))
+    meta.map_or(Ok(Rules::default()), |meta| decode::<RulesField>(meta).map(|meta| meta.rules))
 }
 
 /// Declares each kind of row: the first byte of its keys, and the field of `Kitchen` that holds its table. Invokes the given macro once for

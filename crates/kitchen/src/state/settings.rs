@@ -2,9 +2,10 @@
 
 use std::sync::LazyLock;
 
+use crate::recipe::NMinusOne;
 use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
-use crate::{Millis, Reply, Rules, Settings};
+use crate::{Millis, Reply, Settings};
 
 /// The settings, and the limits that go with them. The row exists once the kitchen has been configured.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -19,8 +20,14 @@ keeps_in_meta!(StoredSettings { lease_ms_max: lease_ms_max, bake_ms_max: bake_ms
 
 impl StoredSettings {
     pub(crate) fn current(&self) -> &Settings {
-        static DEFAULT: LazyLock<Settings> = LazyLock::new(|| Settings::default().under(Rules::FIRST));
-        self.rows.get(&0).unwrap_or_else(|| &DEFAULT)
+        // A kitchen without the row has always had these values, so they are part of the rules.
+        static UNCONFIGURED: LazyLock<Settings> = LazyLock::new(|| Settings {
+            n_minus_one: NMinusOne::Strict,
+            archive_orders_max: 0,
+            food_safety_records_max: 0,
+            ..Settings::default()
+        });
+        self.rows.get(&0).unwrap_or_else(|| &UNCONFIGURED)
     }
 
     pub(crate) fn replace(&mut self, settings: Settings) {

@@ -1,12 +1,12 @@
-//! Records the attempts to send alerts, so that the next leader knows what each receiver has been told. Since rules version 10.
+//! Records the attempts to send alerts, so that the next leader knows what each receiver has been told.
 
 use serde::{Deserialize, Serialize};
 
 use super::{
     AlertLog, Delivery, DeliveryState, Endpoint, Headers, Notice, Retry, SendResult, Webhook, WebhookRow, Webhooks,
 };
+use crate::Reply;
 use crate::state::clock::Clock;
-use crate::{Reply, Rules};
 
 /// One attempt to send an alert or a heartbeat.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,13 +34,13 @@ impl WebhookRow {
 }
 
 impl Webhooks {
-    pub(super) fn record_alert(&mut self, attempt: &AlertAttempt, clock: &Clock, rules: Rules) -> Reply {
+    pub(super) fn record_alert(&mut self, attempt: &AlertAttempt, clock: &Clock) -> Reply {
         let AlertAttempt { id, url, headers, notice, result, retry, is_last } = attempt;
         let is_current = |row: &WebhookRow| row.webhook.url == *url && row.endpoint.headers == *headers;
         if !self.rows.get(id).is_some_and(|row| row.webhook.is_for_alerts() && is_current(row)) {
             return Reply::Unchanged;
         }
-        let mut delivery = self.continue_delivery(id, notice, clock, rules);
+        let mut delivery = self.continue_delivery(id, notice, clock);
         delivery.record_attempt(result.clone(), clock.now());
         if *is_last && !result.is_delivered {
             delivery.state = DeliveryState::Failed;
@@ -51,16 +51,16 @@ impl Webhooks {
             true => row.endpoint.resume(),
             false => row.endpoint.postpone(&mut delivery, *retry, clock.now()),
         }
-        self.store_delivery(id, delivery, clock.wall(), rules);
+        self.store_delivery(id, delivery, clock.wall());
         Reply::Done
     }
 
     /// Takes the topic's pending delivery if it reports the same state. Otherwise, that one has failed, and a new one begins.
-    fn continue_delivery(&mut self, id: &str, notice: &Notice, clock: &Clock, rules: Rules) -> Delivery {
+    fn continue_delivery(&mut self, id: &str, notice: &Notice, clock: &Clock) -> Delivery {
         let pending = self.list_deliveries(id, DeliveryState::Pending).find(|old| old.notice.order == notice.order);
         match pending.map(|old| old.number).and_then(|number| self.take_delivery(id, number)) {
             Some(old) if old.notice.reference == notice.reference => return Delivery { notice: notice.clone(), ..old },
-            Some(old) => self.store_delivery(id, Delivery { state: DeliveryState::Failed, ..old }, clock.wall(), rules),
+            Some(old) => self.store_delivery(id, Delivery { state: DeliveryState::Failed, ..old }, clock.wall()),
             None => {}
         }
         self.last_delivery += 1;

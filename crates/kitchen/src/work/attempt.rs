@@ -54,19 +54,19 @@ pub struct Attempt {
     /// Temperature reported at the end of the task, in tenths of a degree Celsius.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub temp_dc: Option<i32>,
-    /// For a bake: how long the pizza may stay in the oven after the bake ends. Since rules version 3.
+    /// For a bake: how long the pizza may stay in the oven after the bake ends.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub window_ms: Option<Millis>,
-    /// The start and end times that the device reported. Since rules version 3.
+    /// The start and end times that the device reported.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub times: Option<Times>,
-    /// True if a hold has interrupted the attempt. Since rules version 6.
+    /// True if a hold has interrupted the attempt.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub was_held: bool,
-    /// How long holds have interrupted the attempt. Since rules version 8.
+    /// How long holds have interrupted the attempt.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub held: Option<HeldTime>,
-    /// The photo that a camera reported with its verdict. Since rules version 8.
+    /// The photo that a camera reported with its verdict.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub photo: Option<crate::Photo>,
     /// For a bake: true if its pizza's order has become READY without the oven's report. Since rules version 12.

@@ -2,7 +2,7 @@
 //!
 //! When in doubt, the kitchen considers the pizza burnt. The pizza's window begins at the earliest possible end of the bake, and an OVERDUE
 //! report from an oven is always trusted. Discarding a good pizza only costs a few minutes, whereas keeping a burnt one could mean serving
-//! it to a customer. Since rules version 3.
+//! it to a customer.
 
 use crate::attempt::{Attempt, Times};
 use crate::ids::{DeviceId, Millis, PizzaId};
@@ -38,7 +38,7 @@ pub(crate) fn compute_report_grace_ms(bake_ms: Millis) -> Millis {
 
 /// Records when a task began and ended. Called before the task's new state is merged.
 pub(super) fn note_times(kitchen: &mut Kitchen, task: &TaskReport) {
-    let Some(ages) = task.ages.filter(|_| kitchen.rules().uses_reported_times()) else { return };
+    let Some(ages) = task.ages else { return };
     let (now, floor) = (kitchen.now(), earliest_start(kitchen, task.attempt));
     let is_unmeasured = kitchen.pizzas.get(&task.attempt.task.pizza).is_some_and(|p| p.unmeasured);
     let Some(attempt) = kitchen.attempts.get_mut(&task.attempt) else { return };
@@ -74,9 +74,7 @@ fn earliest_start(kitchen: &Kitchen, id: AttemptId) -> Millis {
 pub(super) fn window_after(kitchen: &Kitchen, id: PizzaId, ended: Option<&Attempt>) -> (Millis, Millis) {
     let (now, pizza) = (kitchen.now(), kitchen.pizzas.get(&id));
     let by_recipe = pizza.and_then(|p| kitchen.recipes.for_pizza(p)).map_or(0, |recipe| recipe.window_ms);
-    if !kitchen.rules().starts_window_at_earliest_end() {
-        return (now, now + by_recipe);
-    }
+
     let end = match ended {
         Some(bake) => earliest_end(bake, now),
         None => pizza.and_then(|p| p.bake_end).map_or(now, |planned| planned.min(now)),
@@ -97,9 +95,6 @@ pub(super) fn bake_deadline(kitchen: &Kitchen, pizza: &Pizza) -> Option<Millis> 
 /// left the oven. Also returns None if a robot was told to unload it, but that robot has not yet reported to the current node in
 /// charge.
 pub(super) fn burn_deadline(kitchen: &Kitchen, pizza: &Pizza) -> Option<Millis> {
-    if !kitchen.rules().discards_before_burning() {
-        return pizza.burn_at;
-    }
     let unload = kitchen.attempts.latest(pizza.id, Job::Unload);
     let is_settled =
         pizza.left_oven_at.is_some() || unload.is_some_and(|a| devices::has_yet_to_report(kitchen, &a.device));
@@ -113,14 +108,14 @@ pub(super) fn burn_deadline(kitchen: &Kitchen, pizza: &Pizza) -> Option<Millis> 
 pub(crate) fn will_burn(kitchen: &Kitchen, pizza: &Pizza) -> bool {
     let transfer_ms = kitchen.recipes.for_pizza(pizza).map_or(0, |recipe| recipe.transfer_ms);
     let out_at = kitchen.now() + transfer_ms / 2;
-    kitchen.rules().unloads_savable_pizzas_first() && pizza.burn_at.is_some_and(|burns_at| out_at > burns_at)
+    pizza.burn_at.is_some_and(|burns_at| out_at > burns_at)
 }
 
 /// Uses an oven's latest report to record which pizzas have left that oven.
 pub(crate) fn note_emptied_slots(kitchen: &mut Kitchen, oven: &DeviceId) {
     // On a conveyor, an empty slot does not prove that the robot has picked up the right pizza. A robot that arrives late may pick up
     // the next one instead.
-    if !kitchen.rules().records_oven_exits() || kitchen.devices.conveyor(oven).is_some() {
+    if kitchen.devices.conveyor(oven).is_some() {
         return;
     }
     for id in kitchen.pizzas.ids_in(&[PizzaState::Unloading]) {
@@ -138,7 +133,7 @@ pub(crate) fn note_emptied_slots(kitchen: &mut Kitchen, oven: &DeviceId) {
 /// Returns true if a pizza may have burnt before a robot took it out. The oven's report and the robot's report each give an upper bound
 /// on when the pizza left the oven. The earlier bound is used.
 pub(super) fn was_unloaded_too_late(kitchen: &Kitchen, id: PizzaId, unload: &Attempt) -> bool {
-    let Some(pizza) = kitchen.pizzas.get(&id).filter(|_| kitchen.rules().discards_late_unloads()) else { return false };
+    let Some(pizza) = kitchen.pizzas.get(&id) else { return false };
     let robot_says = unload.ended_at(kitchen.now());
     let left_at = pizza.left_oven_at.map_or(robot_says, |oven_says| oven_says.min(robot_says));
     pizza.burn_at.is_some_and(|burns_at| left_at + CLOCK_MARGIN_MS > burns_at)

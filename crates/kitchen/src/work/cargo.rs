@@ -1,4 +1,4 @@
-//! Tells a robot what it carries, so that it can choose its grip and its speed. Since rules version 10.
+//! Tells a robot what it carries, so that it can choose its grip and its speed.
 
 use crate::menu::Details;
 use crate::{Action, Item, Kitchen, Params, PizzaId};
@@ -8,7 +8,7 @@ use crate::{Action, Item, Kitchen, Params, PizzaId};
 pub(super) fn describe_cargo(kitchen: &Kitchen, id: PizzaId, start: &super::Start, params: Params) -> Params {
     let is_transfer = matches!(start.job.action(), Action::Load | Action::Unload | Action::Shelve)
         && kitchen.devices.get(&start.device).is_some_and(|device| device.facts.kind.is_robot());
-    let Some(pizza) = kitchen.pizzas.get(&id).filter(|_| is_transfer && kitchen.rules().describes_cargo()) else {
+    let Some(pizza) = kitchen.pizzas.get(&id).filter(|_| is_transfer) else {
         return params;
     };
     let item = Item { size: pizza.item().size, ..pizza.recipe.clone().into() };

@@ -9,7 +9,7 @@ use crate::ids::{DeviceId, Millis, PizzaId};
 use crate::message::{Denial, DeviceReason};
 use crate::pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
 use crate::report::{AttemptId, Job};
-use crate::{Attempt, Device, Kitchen, devices, legacy, orders, people};
+use crate::{Attempt, Device, Kitchen, devices, orders, people};
 
 /// Maximum time that a loaded oven may wait for the lease that it needs to start baking, in milliseconds. This is long enough for an
 /// election and a broker failover.
@@ -102,7 +102,7 @@ fn pizza_deadlines(kitchen: &Kitchen, pizza: &Pizza, all: &mut Vec<(Millis, Due)
     match pizza.state {
         PizzaState::Prepped => all.extend(pizza.stale_at.map(|at| (at, Due::Stale(id)))),
         PizzaState::Loading => all.extend(transfer_deadline(kitchen, pizza).map(|at| (at, Due::Transfer(id)))),
-        PizzaState::Baking if kitchen.attempts.is_bake_unmonitored(pizza) || kitchen.rules().ends_bakes_by_clock() => {
+        PizzaState::Baking => {
             all.extend(burning::bake_deadline(kitchen, pizza).map(|at| (at, Due::BakeByClock(id))));
         }
         PizzaState::Baked | PizzaState::Unloading => {
@@ -161,9 +161,6 @@ fn handle_due(kitchen: &mut Kitchen, due: Due) {
         Due::Attempt(id) => attempt_due(kitchen, id),
         Due::Proof(id) => doubt::proven_by_time(kitchen, id),
         Due::BakeByClock(id) => steps::bake_ended(kitchen, id, None),
-        Due::Burns(id) if !kitchen.rules().discards_late_unloads() => {
-            legacy::food::discard_unless_unloading(kitchen, id)
-        }
         Due::Burns(id) => orders::discard(kitchen, id, DiscardReason::Burnt, true),
         Due::Stale(id) => orders::discard(kitchen, id, DiscardReason::Stale, true),
         Due::Transfer(id) => transfer_due(kitchen, id),
@@ -223,7 +220,7 @@ fn transfer_due(kitchen: &mut Kitchen, id: PizzaId) {
     }
     let oven_speaks = |slot: &Place| kitchen.devices.get(&slot.device).is_some_and(|d| d.life == Life::Live);
     match custody {
-        Custody::Between(gripper, slot) if kitchen.rules().disputes_slots() && oven_speaks(&slot) => {
+        Custody::Between(gripper, slot) if oven_speaks(&slot) => {
             disputes::remake_undetected_pizza(kitchen, id, &gripper.device, &slot);
         }
         _ => devices::mark_location_unknown(kitchen, id),

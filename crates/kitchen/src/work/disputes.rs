@@ -1,7 +1,7 @@
 //! Handles two cases: a robot and an oven send conflicting reports about a slot, or a discarded pizza is left in a hot oven.
 //!
 //! A disputed slot is not used until a person has checked it, or until the robot and the oven agree. If a discarded pizza is still in an
-//! oven, the heat in its slot is switched off immediately. `removals` then gets the pizza out. Since rules version 3.
+//! oven, the heat in its slot is switched off immediately. `removals` then gets the pizza out.
 
 use serde::{Deserialize, Serialize};
 
@@ -42,7 +42,7 @@ impl Claim {
 
 /// Returns the slot state that a robot's failure code implies, but only if that state conflicts with the oven's report.
 pub(super) fn claim_of(kitchen: &Kitchen, attempt: &Attempt, code: &str) -> Option<Claim> {
-    let slot = attempt.touches.get(1).filter(|_| kitchen.rules().disputes_slots())?;
+    let slot = attempt.touches.get(1)?;
     let oven = kitchen.devices.get(&slot.device)?;
     let speaks = oven.facts.can(Action::Bake) && oven.life == Life::Live && oven.fence == kitchen.epoch();
     let sees = speaks.then(|| kitchen.devices.lane(slot))?.map(|lane| lane.content)?;
@@ -108,21 +108,11 @@ pub(crate) fn clear_oven_of(kitchen: &mut Kitchen, pizza: &Pizza) {
     }
 }
 
-/// Switches off the heat in a slot that holds a discarded pizza, and has the pizza removed. Before rules version 9, a person was always
-/// asked, even if a robot was sent as well. Does nothing if the removal has already been requested.
+/// Switches off the heat in a slot that holds a discarded pizza, and has the pizza removed.
+/// Does nothing if the removal has already been requested.
 pub(crate) fn request_removal(kitchen: &mut Kitchen, pizza: PizzaId, slot: &Place) {
-    if kitchen.rules().prefers_robots_for_removals() {
-        if removals::add_removal(kitchen, pizza, slot) {
-            cut_heat(kitchen, slot);
-        }
-        return;
-    }
-    let question = Question::RemoveFromOven { pizza, place: slot.clone() };
-    if kitchen.rules().removes_discards_from_ovens()
-        && kitchen.incidents.open().all(|incident| incident.question != question)
-    {
+    if removals::add_removal(kitchen, pizza, slot) {
         cut_heat(kitchen, slot);
-        people::raise_incident(kitchen, question, None);
     }
 }
 
@@ -137,7 +127,7 @@ pub(super) fn check_discarded_load(kitchen: &mut Kitchen, attempt: &Attempt, out
 
 pub(crate) fn dispute_if_undetected(kitchen: &mut Kitchen, pizza: PizzaId, robot: &DeviceId, slot: &Place) {
     let is_undetected = kitchen.devices.lane(slot).is_some_and(|lane| lane.content.is_none());
-    if kitchen.rules().disputes_slots() && is_undetected && !devices::postpone_dispute(kitchen, slot, robot) {
+    if is_undetected && !devices::postpone_dispute(kitchen, slot, robot) {
         dispute_slot(kitchen, pizza, robot, slot, Claim::PutIn);
     }
 }

@@ -74,7 +74,7 @@ fn proof_by_time(kitchen: &Kitchen, attempt: &Attempt, named_at: Millis) -> Opti
     // prove that the robot's arm has left the oven.
     let reaches_into_oven = match Purpose::of(attempt.id.task) {
         Purpose::Step(Job::Load | Job::Unload) | Purpose::Discard | Purpose::Home => true,
-        Purpose::Step(_) => kitchen.rules().tracks_stopped_robots() && attempt.touches.len() > 1,
+        Purpose::Step(_) => attempt.touches.len() > 1,
     };
     if reaches_into_oven && kitchen.devices.get(&attempt.device).is_some_and(|d| d.starts_up) {
         return None;

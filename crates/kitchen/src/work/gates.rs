@@ -99,7 +99,7 @@ fn start_inspection(kitchen: &mut Kitchen, pizza: &Pizza) {
     if let Some((camera, ms)) = free {
         let params = Params {
             ms,
-            recipe: kitchen.rules().records_photos().then(|| pizza.recipe.to_string()),
+            recipe: Some(pizza.recipe.to_string()),
             station: station_of(kitchen, pizza),
             stage: Some(stage_of(gate.job).to_owned()),
             ..Params::default()
@@ -133,7 +133,7 @@ pub(crate) fn record_verdict(
 ) {
     let at = kitchen.now();
     let is_late = kitchen.pizzas.get(&id).is_some_and(|p| p.gate.as_ref().is_none_or(|g| g.job != job));
-    if is_late && verdict == Some(Verdict::Fail) && kitchen.rules().accepts_late_rejections() {
+    if is_late && verdict == Some(Verdict::Fail) {
         return reject(kitchen, id, job);
     }
     let Some(looks) = kitchen.pizzas.count_inspection(id, job) else { return };
@@ -149,12 +149,11 @@ pub(crate) fn record_verdict(
 }
 
 /// Accepts a camera's FAIL verdict even if the kitchen has already ended the inspection. This keeps a rejected pizza from reaching a
-/// customer. An inspection can end early if the kitchen assumes that the camera has rebooted, or if two cameras have the same ID. Since
-/// rules version 3.
+/// customer. An inspection can end early if the kitchen assumes that the camera has rebooted, or if two cameras have the same ID.
 pub(crate) fn accept_late_rejection(kitchen: &mut Kitchen, task: &TaskReport) {
     let TaskId { pizza, job } = task.attempt.task;
     let is_rejection = job.action() == Action::Inspect && task.state == TaskState::Finished && task.code == "FAIL";
-    if is_rejection && kitchen.rules().accepts_late_rejections() {
+    if is_rejection {
         record_verdict(kitchen, pizza, job, Some(Verdict::Fail), task.photo.clone());
     }
 }
@@ -219,7 +218,7 @@ fn close_gate(kitchen: &mut Kitchen, id: PizzaId) {
 /// its inspections have ended, because a verdict may arrive late.
 fn release(kitchen: &mut Kitchen, id: PizzaId) {
     let is_look = |attempt: &AttemptId| attempt.task.job.action() == Action::Inspect;
-    if !kitchen.rules().awaits_open_inspections() || !kitchen.attempts.ids_of(id).iter().any(is_look) {
+    if !kitchen.attempts.ids_of(id).iter().any(is_look) {
         orders::apply_pizza_input(kitchen, id, Input::Released);
     }
 }

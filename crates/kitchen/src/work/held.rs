@@ -1,4 +1,4 @@
-//! Ensures that a timeout caused by a hold is not counted as a device failure. Since rules version 6.
+//! Ensures that a timeout caused by a hold is not counted as a device failure.
 //!
 //! A device's watchdog keeps running during a hold, so a long hold makes the task time out. The pizza is remade, but no failure is recorded
 //! for the device. Since rules version 8, a hold excuses only the time that it lasted.
@@ -12,9 +12,6 @@ pub const HELD_TOO_LONG: &str = "HELD_TOO_LONG";
 /// For each device on hold, marks its attempts as interrupted. The mark is needed because a watchdog may expire shortly after the hold
 /// has ended.
 pub(crate) fn mark_held_attempts(kitchen: &mut Kitchen) {
-    if !kitchen.rules().excuses_held_timeouts() {
-        return;
-    }
     let held = kitchen.attempts().filter(|attempt| !attempt.was_held && kitchen.is_held(&attempt.device));
     for id in held.map(|attempt| attempt.id).collect::<Vec<_>>() {
         kitchen.attempts.get_mut(&id).expect("it was listed above").was_held = true;
@@ -23,9 +20,6 @@ pub(crate) fn mark_held_attempts(kitchen: &mut Kitchen) {
 
 /// Starts and stops each attempt's timer for holds.
 pub(crate) fn time_holds(kitchen: &mut Kitchen) {
-    if !kitchen.rules().times_holds() {
-        return;
-    }
     let (now, is_timed) = (kitchen.now(), |attempt: &Attempt| attempt.held.is_some_and(|held| held.since.is_some()));
     let changed = kitchen.attempts().filter(|attempt| is_timed(attempt) != kitchen.is_held(&attempt.device));
     for id in changed.map(|attempt| attempt.id).collect::<Vec<_>>() {

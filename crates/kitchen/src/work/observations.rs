@@ -1,4 +1,4 @@
-//! Acts on what a camera sees outside an inspection task. Since rules version 8.
+//! Acts on what a camera sees outside an inspection task.
 //!
 //! A rejection remakes the pizza, unless an inspection of the same step has passed it since. A doubt leads to an inspection.
 

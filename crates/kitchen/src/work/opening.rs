@@ -71,7 +71,7 @@ pub(crate) fn open_attempt(kitchen: &mut Kitchen, pizza: PizzaId, start: Start) 
         proof_at: None,
         cancel: None,
         temp_dc: None,
-        window_ms: start.params.window_ms.filter(|_| kitchen.rules().records_bake_window()),
+        window_ms: start.params.window_ms,
         times: None,
         was_held: false,
         held: None,
@@ -88,11 +88,7 @@ pub(crate) fn open_attempt(kitchen: &mut Kitchen, pizza: PizzaId, start: Start) 
 /// at least the maximum duration that the device declares.
 pub(crate) fn watchdog_ms(kitchen: &Kitchen, device: &DeviceId, action: Action, ms: Millis) -> Millis {
     let by_pace = 2 * devices::expected_ms(kitchen, device, action, ms).max(ms) + 2_000;
-    if kitchen.rules().respects_declared_times() {
-        by_pace.max(kitchen.devices.declared_ms(device, action).1)
-    } else {
-        by_pace
-    }
+    by_pace.max(kitchen.devices.declared_ms(device, action).1)
 }
 
 /// The tasks that need no pizza in the state share one counter.

@@ -40,11 +40,11 @@ pub enum Op {
     Hold,
     /// Continue after a hold.
     Resume,
-    /// For ovens: switch off the heat in this slot, and stop any bake in progress. Since rules version 3.
+    /// For ovens: switch off the heat in this slot, and stop any bake in progress.
     HeatOff(Lane),
-    /// Tell the device that a person has emptied this lane. Since rules version 6.
+    /// Tell the device that a person has emptied this lane.
     ClearLane(Lane),
-    /// For ovens with a changeover: change to this program. Since rules version 8.
+    /// For ovens with a changeover: change to this program.
     SetProgram(crate::ids::ProgramId),
 }
 
@@ -88,7 +88,7 @@ pub struct Params {
     /// For a bake, how long the pizza may stay in the oven after it is done.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub window_ms: Option<Millis>,
-    /// Travel time of the belt, for a bake on a conveyor. Since rules version 5.
+    /// Travel time of the belt, for a bake on a conveyor.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub travel_ms: Option<Millis>,
     /// For a load, unload or discard task, the oven and its slot. For an unload task, this can also be a shelf slot or a station's lane.
@@ -103,7 +103,7 @@ pub struct Params {
     /// For an inspection, the stage whose result is checked (prep, bake or finish).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stage: Option<String>,
-    /// Options, notes and recipe parameters for prep, bake, finish and inspect tasks. Since rules version 6.
+    /// Options, notes and recipe parameters for prep, bake, finish and inspect tasks.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub details: Option<Box<crate::menu::Details>>,
 }

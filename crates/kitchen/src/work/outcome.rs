@@ -7,7 +7,7 @@ use crate::event::Event;
 use crate::incident::Question;
 use crate::message::{DeviceFault, Ending};
 use crate::outbox::Op;
-use crate::pizza::{Input, OVERTAKEN, PastAttempt, Pizza, PizzaState, Place};
+use crate::pizza::{Input, OVERTAKEN, PastAttempt, Pizza, PizzaState};
 use crate::report::{AttemptId, Job};
 use crate::{Kitchen, Life, devices, orders, people};
 
@@ -86,11 +86,7 @@ pub(crate) fn end_attempt(kitchen: &mut Kitchen, id: AttemptId, outcome: &Outcom
         devices::restart_interval(kitchen, id, &attempt.device);
     }
     picks::release_station(kitchen, &attempt, outcome);
-    if kitchen.rules().awaits_sensors() {
-        devices::expect_readings(kitchen, &attempt, outcome);
-    } else {
-        mark_lanes_empty(kitchen, &attempt, outcome);
-    }
+    devices::expect_readings(kitchen, &attempt, outcome);
     if kitchen.pizzas.contains(&id.task.pizza) {
         steps::continue_pizza(kitchen, &attempt, outcome);
     }
@@ -103,23 +99,6 @@ pub(crate) fn end_attempt(kitchen: &mut Kitchen, id: AttemptId, outcome: &Outcom
     disputes::check_discarded_load(kitchen, &attempt, outcome);
     ask_about_discarded_on_counter(kitchen, &attempt, outcome);
     shelves::ask_about_discarded_on_shelf(kitchen, &attempt, outcome);
-}
-
-/// Marks a lane as empty as soon as a robot has unloaded its pizza or thrown that pizza away. This applies even if the kitchen has
-/// discarded the pizza in the meantime. `devices::sensors` replaces this in rules version 9.
-///
-/// The oven's own report arrives slightly later. If the kitchen waited for that report, it might send another robot to empty the same
-/// slot.
-fn mark_lanes_empty(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
-    let left: &[Place] = match (attempt.id.task.job, outcome) {
-        (Job::Discard, Outcome::Succeeded(_)) => &attempt.touches,
-        (Job::Unload, Outcome::Succeeded(_)) => &attempt.touches[1..],
-        (Job::Unload, _) if kitchen.devices.holds(attempt.lane(), attempt.id.task.pizza) => &attempt.touches[1..],
-        _ => return,
-    };
-    for place in left {
-        kitchen.devices.note_pizza_gone(place, attempt.id.task.pizza);
-    }
 }
 
 /// If a robot may have packed a pizza that was already discarded, asks a person to remove that pizza from the counter. Otherwise, the
@@ -149,10 +128,7 @@ fn past(kitchen: &Kitchen, attempt: &Attempt, outcome: String) -> PastAttempt {
     let times = attempt.times.unwrap_or_default();
     let ended_at = attempt.ended_at(kitchen.now());
     // Kitchen time stands still in an outage of unknown length. The start that an oven reports afterwards is then the earlier one.
-    let started_at = match kitchen.rules().keeps_figures() {
-        true => attempt.started_at.into_iter().chain(times.began_at).min(),
-        false => attempt.started_at.or(times.began_at),
-    };
+    let started_at = attempt.started_at.into_iter().chain(times.began_at).min();
     PastAttempt {
         job: attempt.id.task.job,
         number: attempt.id.number,

@@ -1,4 +1,4 @@
-//! Moves a prepared pizza from a station into the gripper that will load it. Since rules version 8.
+//! Moves a prepared pizza from a station into the gripper that will load it.
 
 use super::opening;
 use super::steps::TRIES_MAX;

@@ -1,4 +1,4 @@
-//! Gets discarded pizzas out of the ovens. A robot does that if it can. Only otherwise is a person asked. Since rules version 9.
+//! Gets discarded pizzas out of the ovens. A robot does that if it can. Only otherwise is a person asked.
 //!
 //! `devices::clearing` sends the robot. `people::locks` keeps robots away once a person has been asked.
 
@@ -28,7 +28,7 @@ pub(crate) struct Removal {
     since: Millis,
     /// The open question, if a person has been asked.
     incident: Option<u64>,
-    /// Kitchen time at which the pizza's load began, if it is known. Since rules version 11.
+    /// Kitchen time at which the pizza's load began, if it is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     loaded_at: Option<Millis>,
 }
@@ -73,7 +73,7 @@ pub(super) fn add_removal(kitchen: &mut Kitchen, pizza: PizzaId, slot: &Place) -
 
 /// Keeps the time of a discarded pizza's load, which shows whether it was a robot's trial.
 pub(super) fn note_load(kitchen: &mut Kitchen, pizza: &Pizza, slot: &Place) {
-    let load = pizza.history.iter().rfind(|past| past.job == Job::Load).filter(|_| kitchen.rules().ends_probations());
+    let load = pizza.history.iter().rfind(|past| past.job == Job::Load);
     if let Some(load) = load
         && let Some(removal) = kitchen.removals.rows.get_mut(slot)
     {
@@ -83,7 +83,7 @@ pub(super) fn note_load(kitchen: &mut Kitchen, pizza: &Pizza, slot: &Place) {
 
 /// Returns true if staff must be alarmed about a discarded pizza. The request to take it out may come later.
 pub(super) fn is_out_of_reach(kitchen: &Kitchen, slot: &Place) -> bool {
-    let is_on_deck = kitchen.rules().awaits_returning_robots() && kitchen.devices.conveyor(&slot.device).is_none();
+    let is_on_deck = kitchen.devices.conveyor(&slot.device).is_none();
     let is_attended = || {
         is_robot_sent(kitchen, slot)
             || devices::is_unsettled(kitchen, slot)
@@ -199,9 +199,6 @@ fn is_robot_due(kitchen: &Kitchen, slot: &Place) -> bool {
 
 /// Returns true if the pizza lacks only robots that are silent or restarting: one that takes it out, or one that makes room by going home.
 fn may_robot_return(kitchen: &Kitchen, slot: &Place) -> bool {
-    if !kitchen.rules().awaits_returning_robots() {
-        return super::stopped::homing::awaits_restart(kitchen, &slot.device);
-    }
     let may_leave = |(gripper, it)| super::stopped::homing::can_go_home(kitchen, gripper, it);
     let is_away = |robot: &Device| {
         let is_restarting = robot.recovery == Recovery::Clearing && robot.mode == Mode::Automatic;

@@ -1,4 +1,4 @@
-//! Gives an ending to a pizza that staff take out of an oven because no robot can. Since rules version 10.
+//! Gives an ending to a pizza that staff take out of an oven because no robot can.
 //!
 //! Staff may pack it only if the oven has proven its bake: the oven reported a successful bake, still held the pizza afterwards, and
 //! reported the slot empty before the pizza could burn. Staff are told to throw any other pizza away.
@@ -21,8 +21,7 @@ pub(crate) fn note_baked_inside(kitchen: &mut Kitchen, id: PizzaId) {
         pizza.state == PizzaState::Baked
             && pizza.history.iter().any(|past| past.job == Job::Bake && past.outcome.starts_with("SUCCEEDED"))
     };
-    if kitchen.rules().asks_about_rescues() && kitchen.pizzas.get(&id).is_some_and(|p| !p.was_seen_baked && is_baked(p))
-    {
+    if kitchen.pizzas.get(&id).is_some_and(|p| !p.was_seen_baked && is_baked(p)) {
         kitchen.pizzas.note_seen_baked(id);
     }
 }
@@ -44,11 +43,11 @@ pub(crate) fn ask_about_rescue(kitchen: &mut Kitchen, id: PizzaId) -> bool {
 
 /// Returns the pizza's slot if its oven reports it empty, although no robot could have emptied it.
 fn find_slot_emptied_by_hand<'p>(kitchen: &Kitchen, pizza: &'p Pizza) -> Option<&'p Place> {
-    let slot = pizza.oven.as_ref().filter(|_| kitchen.rules().asks_about_rescues())?;
+    let slot = pizza.oven.as_ref()?;
     let oven = kitchen.devices.get(&slot.device).filter(|oven| oven.life == Life::Live)?;
     let is_gone = match oven.lanes.get(&slot.lane)?.content {
         Some(Content::Pizza(other)) => other != pizza.id,
-        Some(Content::Unknown) => !kitchen.rules().recalls_pizzas(),
+        Some(Content::Unknown) => false,
         None => true,
     };
     // A pizza that is missing from a belt may have fallen off.

@@ -82,9 +82,7 @@ pub(super) fn after_fetch(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Ou
 /// person is asked to clear the slot.
 pub(super) fn ask_about_discarded_on_shelf(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
     let was_put_down = matches!(outcome, Outcome::Succeeded(_) | Outcome::Failed(_) | Outcome::Vanished(_));
-    let was_left = attempt.id.task.job == Job::Fetch
-        && !matches!(outcome, Outcome::Succeeded(_))
-        && kitchen.rules().prefers_robots_for_removals();
+    let was_left = attempt.id.task.job == Job::Fetch && !matches!(outcome, Outcome::Succeeded(_));
     if (was_left || (attempt.id.task.job == Job::Shelve && was_put_down))
         && !kitchen.pizzas.contains(&attempt.id.task.pizza)
         && !postpone_clearing(kitchen, &attempt.touches[1])
@@ -96,8 +94,7 @@ pub(super) fn ask_about_discarded_on_shelf(kitchen: &mut Kitchen, attempt: &Atte
 /// Asks an operator to remove a discarded pizza from its shelf, because robots do not clear shelves. However, a robot that is already
 /// fetching the pizza may get to it first, so since rules version 9 the question waits for that robot.
 pub(crate) fn ask_about_shelf_of(kitchen: &mut Kitchen, pizza: &Pizza) {
-    let is_fetched =
-        kitchen.rules().prefers_robots_for_removals() && kitchen.attempts.latest(pizza.id, Job::Fetch).is_some();
+    let is_fetched = kitchen.attempts.latest(pizza.id, Job::Fetch).is_some();
     if let Some(place) = pizza.place().filter(|p| is_on_shelf(kitchen, p) && !is_fetched).cloned()
         && !postpone_clearing(kitchen, &place)
     {

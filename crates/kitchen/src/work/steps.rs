@@ -63,8 +63,7 @@ fn after_load(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
         return;
     }
     let (gripper, slot) = (attempt.touches[0].clone(), attempt.touches[1].clone());
-    let sensor_ms = if kitchen.rules().awaits_sensors() { devices::SETTLE_MS } else { 2_000 };
-    let transfer_ms = 2 * attempt.typ_ms + sensor_ms;
+    let transfer_ms = 2 * attempt.typ_ms + devices::SETTLE_MS;
     let robot_has_it = kitchen.devices.holds(&gripper, id);
     match outcome {
         Outcome::Succeeded(_) => await_oven(kitchen, attempt, gripper, slot, transfer_ms),
@@ -141,9 +140,7 @@ fn after_bake(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
         (_, Outcome::Succeeded(_)) => {}
         // While the oven was silent, the kitchen assumed that the bake had ended as planned. It now turns out that the bake did not
         // succeed, so the pizza may be raw.
-        _ if pizza.burn_at.is_some() && kitchen.rules().discards_after_late_bake_failure() => {
-            orders::discard(kitchen, id, DiscardReason::BakeFailed, true)
-        }
+        _ if pizza.burn_at.is_some() => orders::discard(kitchen, id, DiscardReason::BakeFailed, true),
         _ => {}
     }
 }
@@ -169,7 +166,7 @@ fn after_timed_unload(kitchen: &mut Kitchen, unload: &Attempt, outcome: &Outcome
     let id = unload.id.task.pizza;
     let is_taken_out = matches!(outcome, Outcome::Succeeded(_)) || kitchen.devices.holds(unload.lane(), id);
     let Some(pizza) = kitchen.pizzas.get(&id).filter(|_| is_taken_out) else { return };
-    if pizza.unmeasured && kitchen.rules().doubts_undated_unloads() {
+    if pizza.unmeasured {
         orders::discard(kitchen, id, DiscardReason::Stale, true);
     } else if pizza.bake_end.is_none_or(|bake_end| unload.ended_at(kitchen.now()) < bake_end) {
         orders::discard(kitchen, id, DiscardReason::BakeFailed, true);
@@ -211,20 +208,16 @@ fn after_unload(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
 }
 
 /// Returns true if the robot picked up the pizza and is now lost or stuck. In that case, the order must not wait for the robot to
-/// recover. Since rules version 6.
+/// recover.
 fn is_stranded(kitchen: &Kitchen, gripper: &Place, id: PizzaId) -> bool {
     let is_gone = kitchen.devices.get(&gripper.device).is_some_and(|d| matches!(d.life, Life::Lost | Life::Stuck));
-    kitchen.rules().remakes_pizzas_on_lost_unloaders() && is_gone && kitchen.devices.holds(gripper, id)
+    is_gone && kitchen.devices.holds(gripper, id)
 }
 
 fn unloaded(kitchen: &mut Kitchen, unload: &Attempt, gripper: Place) {
     let id = unload.id.task.pizza;
     kitchen.pizzas.move_to_gripper(id, gripper);
-    if kitchen.rules().records_oven_exits() {
-        kitchen.pizzas.note_left_oven(id, unload.ended_at(kitchen.now()));
-    } else {
-        kitchen.pizzas.set_burn_time(id, None);
-    }
+    kitchen.pizzas.note_left_oven(id, unload.ended_at(kitchen.now()));
     if orders::apply_pizza_input(kitchen, id, Input::UnloadDone) {
         open_gate(kitchen, id, Job::InspectBake);
     }
@@ -272,10 +265,10 @@ fn after_inspection(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome)
         Outcome::Succeeded(_) => Some(Verdict::Unsure),
         // The verdict was lost, and may have been a rejection. Remake the pizza instead of asking a person, because the pizza would
         // block a gripper until the person decided.
-        Outcome::Vanished(_) if kitchen.rules().remakes_after_lost_verdicts() => {
+        Outcome::Vanished(_) => {
             return orders::discard(kitchen, attempt.id.task.pizza, DiscardReason::VerdictLost, true);
         }
-        Outcome::Failed(_) | Outcome::NotStarted(_) | Outcome::Vanished(_) => None,
+        Outcome::Failed(_) | Outcome::NotStarted(_) => None,
     };
     gates::record_verdict(kitchen, attempt.id.task.pizza, attempt.id.task.job, verdict, attempt.photo.clone());
 }

@@ -1,6 +1,6 @@
 //! Tests that staff are told of each allergen that a dish loses, whatever the path of the change.
 
-use brigade_kitchen::{AuditRecord, Command, Decision, Gate, Kitchen, MenuChange, Question, Recipe, Role, Rules};
+use brigade_kitchen::{AuditRecord, Command, Decision, Gate, Kitchen, MenuChange, Recipe, Role};
 use serde_json::{from_value, json};
 
 use crate::line::{Line, quick};
@@ -103,13 +103,4 @@ fn restore_keeps_question_and_asks_about_later_allergens() {
         list_questions(&restored),
         ["ann removed the allergen peanuts from satay", "The menu and the orders are from a backup"]
     );
-}
-
-#[test]
-fn earlier_rules_raise_no_incident() {
-    let mut line = Line::under(Rules(8));
-    put(&mut line, declare("satay", &["peanuts"], &[]));
-    put(&mut line, declare("satay", &[], &[]));
-    assert!(!line.kitchen().incidents().any(|incident| matches!(incident.question, Question::AllergenRemoved(_))));
-    assert!(line.kitchen().recipes().any(|recipe| recipe.id.as_str() == "satay" && recipe.version == 2));
 }

@@ -181,9 +181,10 @@ fn added_allergen_reaches_ready_and_open_orders_and_stays() {
 
 #[test]
 fn order_that_was_ready_under_older_rules_is_checked_too() {
-    let mut line = Line::under(Rules(9));
+    let mut line = Line::bare();
     put(&mut line, cola());
     place(&mut line, "o1", json!(["cola"]), &[]);
+    line.age_rows(Rules(9), |state| state.retain(|key, _| key[0] != b'Q'));
     line.tenure(Command::RaiseRules { to: Rules::NEWEST });
     assert_eq!(add_nut_allergy(&mut line), Reply::Done);
     put(&mut line, Recipe { allergens: ["nuts".parse().unwrap()].into(), ..cola() });
@@ -208,11 +209,11 @@ fn backend_allergy_is_kept_even_if_its_edit_is_refused() {
 
 #[test]
 fn recipe_for_older_rules_stays_unconfirmed_after_upgrade() {
-    let mut recipe = Recipe { allergens_unconfirmed: true, ..declare("imported", &["gluten"], &[]) };
-    recipe.fit_allergens_to(Rules(9));
-    assert_eq!((recipe.since() <= Rules(9), json!(recipe.allergens)), (true, json!(["ask-staff", "gluten"])));
-    let mut line = Line::under(Rules(9));
-    put(&mut line, recipe);
+    let mut line = Line::bare();
+    put(&mut line, declare("imported", &["gluten"], &[]));
+    // These rules had a tag instead of the field.
+    let tag = |recipe: &mut Recipe| recipe.allergens.extend(["ask-staff".parse().unwrap()]);
+    line.age_rows(Rules(9), |state| crate::line::edit_table(state, b'r', tag));
     line.tenure(Command::RaiseRules { to: Rules::NEWEST });
     assert!(is_conflict(&place(&mut line, "o1", json!(["imported"]), &["nuts"])));
     put(&mut line, declare("imported", &["gluten"], &[]));

@@ -74,15 +74,17 @@ fn takeover_limits_incarnation_increase_when_device_reports_bogus_epoch() {
 
 #[test]
 fn upgrade_merges_incidents_raised_under_older_rules() {
-    let mut line = Line::under(Rules::OWNED_HOLDS);
+    let mut line = Line::bare();
     for id in ["oven1", "oven2"] {
         line.install(id, DeviceKind::Oven, 1);
         line.device(id).fence = Epoch::new(9, 1);
     }
     line.pass(1_000);
-    assert_eq!((line.questions().len(), line.kitchen().status().bake.up), (2, 2));
-    line.tenure(Command::RaiseRules { to: Rules::CLUSTER_ID });
+    let old = Question::ObeysAnotherController { device: "oven1".parse().unwrap(), seen: Epoch::new(9, 1) };
+    let reword = |incident: &mut brigade_kitchen::Incident| incident.question = old.clone();
+    line.age_rows(Rules(4), |state| crate::line::edit_table(state, b'i', reword));
     line.tenure(Command::IdentifyCluster { id: ClusterId(1) });
     assert_eq!((line.questions().len(), line.kitchen().status().bake.up), (1, 0));
+    assert!(line.kitchen().incidents().all(|incident| incident.question != old || incident.answer.is_some()));
     line.assert_sound();
 }

@@ -3,7 +3,7 @@
 use brigade_kitchen::status::KitchenState;
 use brigade_kitchen::{
     Command, CommandResult, Conveyor, DeviceKind, Directive, DiscardReason, Event, Facts, Gate, Job, OrderStatus,
-    PizzaState as S, Question, Recipe, Reply, Rules,
+    PizzaState as S, Question, Recipe, Reply,
 };
 
 use crate::line::{Line, quick};
@@ -189,16 +189,14 @@ fn pizza_on_belt_survives_failover_but_not_unmeasured_downtime() {
 }
 
 #[test]
-fn conveyor_is_refused_if_invalid_or_unsupported_by_rules_version() {
-    assert_eq!(declare(DeviceKind::Oven, BELT).since(), Rules::CONVEYORS);
-    for (rules, kind, belt) in [
-        (Rules(4), DeviceKind::Oven, BELT),
-        (Rules::NEWEST, DeviceKind::Camera, BELT),
-        (Rules::NEWEST, DeviceKind::Oven, Conveyor { exit_ms: 0, ..BELT }),
-        (Rules::NEWEST, DeviceKind::Oven, Conveyor { exit_ms: 8_001, ..BELT }),
-        (Rules::NEWEST, DeviceKind::Oven, Conveyor { travel_ms: u64::MAX, ..BELT }),
+fn conveyor_is_refused_if_invalid() {
+    for (kind, belt) in [
+        (DeviceKind::Camera, BELT),
+        (DeviceKind::Oven, Conveyor { exit_ms: 0, ..BELT }),
+        (DeviceKind::Oven, Conveyor { exit_ms: 8_001, ..BELT }),
+        (DeviceKind::Oven, Conveyor { travel_ms: u64::MAX, ..BELT }),
     ] {
-        assert!(matches!(Line::under(rules).tenure(declare(kind, belt)), Reply::Refused(_)), "{kind} {belt:?}");
+        assert!(matches!(Line::bare().tenure(declare(kind, belt)), Reply::Refused(_)), "{kind} {belt:?}");
     }
 }
 

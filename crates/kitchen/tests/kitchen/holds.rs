@@ -76,9 +76,10 @@ fn hold_keeps_its_owner_across_reboot_failover_and_restore() {
 
 #[test]
 fn hold_placed_before_upgrade_has_no_owner() {
-    let mut line = Line::under(Rules::SAFE_FOOD);
+    let mut line = Line::bare();
     set_hold(&mut line, "ann", true);
-    line.tenure(Command::RaiseRules { to: Rules::OWNED_HOLDS });
+    line.age_rows(Rules(3), |state| state.retain(|key, _| key[0] != b'h'));
+    line.tenure(Command::RaiseRules { to: Rules::NEWEST });
     assert!(is_held(&line));
     set_hold(&mut line, "bob", false);
     assert!(!is_held(&line));

@@ -35,7 +35,7 @@ fn robot_that_broke_down_is_blamed_for_burnt_pizza() {
     line.pass(90_000);
     assert_eq!(list_culprits(&line), ["a1"]);
     let counts = ["a1", "b1", "oven1"].map(|id| line.kitchen().count_waste_of(&id.parse().unwrap()));
-    assert_eq!(counts, [Some(1), Some(0), Some(0)]);
+    assert_eq!(counts, [1, 0, 0]);
 }
 
 #[test]

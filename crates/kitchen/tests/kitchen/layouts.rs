@@ -2,7 +2,7 @@
 
 use brigade_kitchen::DeviceKind::{AfterOven, BeforeOven, Both, Human, Oven};
 use brigade_kitchen::{
-    Command, Conveyor, DeviceKind, Directive, DiscardReason, Gate, Job, OrderStatus, PizzaState, Recipe, Reply, Rules,
+    Command, Conveyor, DeviceKind, Directive, DiscardReason, Gate, Job, OrderStatus, PizzaState, Recipe, Reply,
 };
 use serde_json::{Value, json};
 
@@ -202,16 +202,15 @@ fn overlap_and_rows_each_make_a_belt_faster() {
 }
 
 #[test]
-fn impossible_layouts_and_old_rules_refuse_the_device() {
-    for (rules, kind, lanes, layout) in [
-        (Rules(7), Both, 1, json!({})),
-        (Rules::NEWEST, Both, 2, json!({})),
-        (Rules::NEWEST, Both, 1, json!({ "reach": [] })),
-        (Rules::NEWEST, Both, 1, json!({ "interval_ms": 1 })),
-        (Rules::NEWEST, Oven, 2, json!({ "rows": 2 })),
-        (Rules::NEWEST, Oven, 1, json!({ "programs": ["a", "b"], "changeover_ms": u64::MAX })),
+fn impossible_layout_refuses_the_device() {
+    for (kind, lanes, layout) in [
+        (Both, 2, json!({})),
+        (Both, 1, json!({ "reach": [] })),
+        (Both, 1, json!({ "interval_ms": 1 })),
+        (Oven, 2, json!({ "rows": 2 })),
+        (Oven, 1, json!({ "programs": ["a", "b"], "changeover_ms": u64::MAX })),
     ] {
-        let mut line = Line::under(rules);
+        let mut line = Line::bare();
         line.install_with("odd", kind, |facts| {
             (facts.lanes, facts.layout) = ((0..lanes).collect(), serde_json::from_value(layout.clone()).unwrap())
         });

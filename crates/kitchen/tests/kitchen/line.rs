@@ -186,7 +186,7 @@ impl Line {
     fn install_device(&mut self, id: &str, kind: DeviceKind, lanes: u8, change: impl FnOnce(&mut Facts)) {
         self.boots += 100;
         let mut device = ModelDevice::new(id, kind, lanes, self.boots);
-        let has_home = kind.is_robot() && self.kitchen().rules().tracks_stopped_robots();
+        let has_home = kind.is_robot();
         device.facts.home = has_home.then(|| brigade_kitchen::HomeFact::new(500, 3_000));
         change(&mut device.facts);
         let (id, facts, boot) = (device.id.clone(), device.facts.clone(), device.boot);
@@ -420,6 +420,17 @@ impl Line {
         self.kitchen().incidents().filter(|i| i.answer.is_none()).cloned().collect()
     }
 
+    /// Turns the rows into those of an earlier release. The next entry migrates them.
+    pub fn age_rows(&mut self, rules: Rules, change: impl FnOnce(&mut InMemory)) {
+        let mut written = self.main.written.clone();
+        written.insert(rows::meta_key(), rows::encode(&brigade_kitchen::Meta { rules, ..self.kitchen().meta() }));
+        change(&mut written);
+        for replica in [&mut self.main, &mut self.twin] {
+            replica.kitchen = Kitchen::from_rows(written.clone()).expect("the rows are valid");
+            replica.written = written.clone();
+        }
+    }
+
     /// Creates a third replica from the rows of the first one. The new replica applies all further entries.
     pub fn restore_third(&mut self) {
         match Kitchen::from_rows(self.kitchen().rows()) {
@@ -452,5 +463,18 @@ fn brief(command: &Command) -> String {
         Command::PutRecipe { recipe } => format!("put recipe {}", recipe.id),
         Command::Configure { .. } => "configure".to_owned(),
         other => format!("{other:?}"),
+    }
+}
+
+/// Changes each row of the table whose keys start with this byte.
+pub fn edit_table<T: serde::Serialize + serde::de::DeserializeOwned>(
+    state: &mut InMemory,
+    table: u8,
+    edit: impl Fn(&mut T),
+) {
+    for (_, value) in state.iter_mut().filter(|(key, _)| key[0] == table) {
+        let mut row = rows::decode(value).expect("the row is valid");
+        edit(&mut row);
+        *value = rows::encode(&row);
     }
 }

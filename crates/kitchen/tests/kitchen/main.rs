@@ -35,6 +35,7 @@ mod line;
 mod locks;
 mod menu;
 mod menu_edits;
+mod migration;
 mod model;
 mod numbering;
 mod observations;

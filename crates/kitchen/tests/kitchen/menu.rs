@@ -255,10 +255,13 @@ fn size_can_state_exact_amounts() {
 
 #[test]
 fn upgrade_recounts_ingredients_of_open_orders() {
-    let mut line = Line::under(brigade_kitchen::Rules(7));
+    let mut line = Line::bare();
     put_dish_with_pieces(&mut line);
-    assert_eq!(reserve(&mut line, json!({ "recipe": "dish", "size": "large" }))["dough"], 2);
-    line.tenure(Command::RaiseRules { to: brigade_kitchen::Rules::EXACT_PORTIONS });
+    assert_eq!(reserve(&mut line, json!({ "recipe": "dish", "size": "large" }))["dough"], 1);
+    let scale = |pizza: &mut brigade_kitchen::Pizza| pizza.uses.extend([("dough".parse().unwrap(), 2)]);
+    line.age_rows(brigade_kitchen::Rules(7), |state| crate::line::edit_table(state, b'p', scale));
+    assert_eq!(json!(line.kitchen().sum_reserved())["dough"], 2);
+    line.tenure(Command::RaiseRules { to: brigade_kitchen::Rules::NEWEST });
     assert_eq!(json!(line.kitchen().sum_reserved())["dough"], 1);
     line.assert_sound();
 }

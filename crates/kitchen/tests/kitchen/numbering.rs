@@ -1,7 +1,7 @@
 //! Tests the short numbers that orders get, from 1 on each business day.
 
 use brigade_kitchen::hours::{DAY_MS, Offset, Zone};
-use brigade_kitchen::{BusinessDay, Command, Rules};
+use brigade_kitchen::{BusinessDay, Command};
 
 use crate::line::Line;
 use crate::orders_for_later::HOUR;
@@ -26,9 +26,4 @@ fn numbers_survive_takeover_and_begin_again_with_business_day() {
     line.wall_offset += HOUR;
     assert_eq!(["d", "e"].map(|id| place(&mut line, id)), [1, 3], "order b is still open, and keeps 2 to itself");
     line.assert_sound();
-}
-
-#[test]
-fn older_rules_give_no_number() {
-    assert_eq!(place(&mut Line::under(Rules(7)), "a"), 0);
 }

@@ -1,7 +1,7 @@
 //! Tests retries, reused IDs, and cancellations that arrive before their orders.
 
 use brigade_kitchen::ticket::{EARLY_CANCELLATION_MS, EARLY_CANCELLATIONS_MAX, RETRY_MS};
-use brigade_kitchen::{AuditContext, Command, Entry, NewOrder, OrderStatus, Refusal, Reply, Role, Rules};
+use brigade_kitchen::{AuditContext, Command, Entry, NewOrder, OrderStatus, Refusal, Reply, Role};
 
 use crate::line::Line;
 use crate::orders_for_later::{HOUR, book, new_order};
@@ -11,13 +11,11 @@ fn is_retry(reply: &Reply) -> bool {
 }
 
 #[test]
-fn retry_with_new_promise_and_reordered_items_is_accepted_since_rules_6() {
-    for rules in [Rules(5), Rules::ORDER_CHANGES] {
-        let mut line = Line::under(rules);
-        line.order("o1", &["plain", "seen"]);
-        let retry = NewOrder { promise_ms: Some(1_798_000), ..new_order("o1", &["seen", "plain"]) };
-        assert_eq!(is_retry(&line.request(Command::PlaceOrder(retry))), rules == Rules::ORDER_CHANGES);
-    }
+fn retry_with_new_promise_and_reordered_items_is_accepted() {
+    let mut line = Line::bare();
+    line.order("o1", &["plain", "seen"]);
+    let retry = NewOrder { promise_ms: Some(1_798_000), ..new_order("o1", &["seen", "plain"]) };
+    assert!(is_retry(&line.request(Command::PlaceOrder(retry))));
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Tests the stored plan, including its explanations and forecasts. The plan must survive a failover and an upgrade from rules version 5.
 
 use brigade_kitchen::recipe::{BURN_PRICE_MAX, NMinusOne};
-use brigade_kitchen::{Command, DeviceKind, Gate, Kitchen, OrderStatus, PizzaState, Recipe, Reply, Rules, Settings};
+use brigade_kitchen::{Command, Gate, Kitchen, OrderStatus, PizzaState, Recipe, Reply, Settings};
 
 use crate::line::{Line, quick};
 
@@ -54,25 +54,8 @@ fn explanation_for_overtaken_pizza_names_other_order_and_reason() {
 }
 
 #[test]
-fn mid_order_upgrade_keeps_strict_n_minus_one_and_discards_no_pizzas() {
-    let mut line = Line::under(Rules(5));
-    for (id, kind) in [("b1", DeviceKind::BeforeOven), ("oven1", DeviceKind::Oven), ("a1", DeviceKind::AfterOven)] {
-        line.install(id, kind, 1);
-    }
-    line.order("o", &["plain"; 3]);
-    line.until_state(PizzaState::Baking);
-    line.tenure(Command::RaiseRules { to: Rules::FUTURES });
-    line.until("it is ready", |l| l.end_of("o") == Some(OrderStatus::Ready));
-    assert_eq!((line.kitchen().settings().n_minus_one, line.kitchen().meta().discarded), (NMinusOne::Strict, 0));
-    line.assert_sound();
-}
-
-#[test]
-fn burn_price_requires_new_rules_version_and_valid_value() {
+fn burn_price_requires_valid_value() {
     let priced = |burn_price| Settings { burn_price, n_minus_one: NMinusOne::Off, ..Settings::default() };
-    for settings in [Settings::default(), priced(3)] {
-        assert_eq!((settings.since(), settings.under(Rules(5)).since()), (Rules::FUTURES, Rules::FIRST));
-    }
     for settings in [priced(0), priced(BURN_PRICE_MAX + 1)] {
         assert!(matches!(Line::bare().request(Command::Configure { settings }), Reply::Refused(_)));
     }

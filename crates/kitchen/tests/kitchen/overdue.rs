@@ -180,12 +180,11 @@ fn order_that_arrives_overdue_from_backend_waits_for_decision() {
 
 #[test]
 fn upgrade_after_night_asks_about_orders_from_before_it() {
-    for rules in [Rules(2), Rules(7)] {
-        let mut line = Line::under(rules);
-        line.order("o1", &["plain"]);
-        switch_off_for(&mut line, 12 * HOUR);
-        line.tenure(Command::RaiseRules { to: Rules::OVERDUE_ORDERS });
-        assert_eq!(list_asked(&line), ["o1"], "rules {rules}");
-        line.assert_sound();
-    }
+    let mut line = Line::bare();
+    line.order("o1", &["plain"]);
+    line.age_rows(Rules(7), |_| ());
+    line.wall_offset += 12 * HOUR;
+    line.tenure(Command::RaiseRules { to: Rules::NEWEST });
+    assert_eq!(list_asked(&line), ["o1"]);
+    line.assert_sound();
 }

@@ -3,7 +3,7 @@
 use brigade_kitchen::food_safety::{FORMAT, KeptRecord, archive_key as record_key, number_of};
 use brigade_kitchen::recipe::KEPT_MIN;
 use brigade_kitchen::rows::InMemory;
-use brigade_kitchen::{Archive, Command, OrderStatus, Reply, Rules};
+use brigade_kitchen::{Archive, Command, OrderStatus, Reply};
 
 use crate::line::Line;
 
@@ -75,18 +75,6 @@ fn oldest_food_safety_records_are_deleted_first() {
     let first = KeptRecord::read(&first).expect("it can be read").line;
     assert!(first.starts_with(&format!("{FORMAT},{},", food.let_go + 1)), "{first}");
     line.assert_sound();
-}
-
-#[test]
-fn archive_limit_is_ignored_under_older_rules_version() {
-    let mut line = Line::under(Rules::FIRST);
-    let mut settings = line.kitchen().settings().clone();
-    settings.archive_orders_max = KEPT_MIN;
-    assert_eq!(Command::Configure { settings: settings.clone() }.since(), Rules::RETENTION);
-    assert_eq!(settings.under(Rules::FIRST).archive_orders_max, 0);
-    line.configure(|s| s.archive_orders_max = KEPT_MIN);
-    order_and_cancel(&mut line, 1..=KEPT_MIN + 1);
-    assert!(is_kept(&line, 1), "this rules version ignores the limit");
 }
 
 #[test]

@@ -1,6 +1,5 @@
 //! Tests that food is discarded if its safety is in doubt. This can happen when a report arrives late, a pizza is reported as overdue, or
-//! the contents of a slot are disputed. Also tests the limit on baking times. Each of these tests would fail under a rules version older
-//! than `Rules::SAFE_FOOD`.
+//! the contents of a slot are disputed. Also tests the limit on baking times.
 
 use brigade_kitchen::DeviceKind::{AfterOven, BeforeOven, Camera, Oven};
 use brigade_kitchen::disputes::Claim;
@@ -9,7 +8,7 @@ use brigade_kitchen::food_safety::{COLUMNS, KeptRecord, archive_key};
 use brigade_kitchen::recipe::Gate;
 use brigade_kitchen::{
     Action, Ages, Attempt, Command, Decision, Directive, DiscardReason, Mode, Op, OrderStatus, PizzaState as S,
-    Question, Recipe, Refusal, Reply, Report, Rules, TaskState,
+    Question, Recipe, Refusal, Reply, Report, TaskState,
 };
 
 use crate::line::{Line, quick};
@@ -127,7 +126,7 @@ fn late_fail_verdict_discards_pizza() {
 /// Simulates plugging in a second camera with the same ID. The kitchen then assumes that the first camera has rebooted.
 #[test]
 fn fail_verdict_from_earlier_boot_discards_pizza() {
-    let mut line = line_with_camera(Rules::SAFE_FOOD);
+    let mut line = line_with_camera();
     line.order("o1", &["seen"]);
     line.until("it is being inspected", |l| {
         l.known("cam1").boot.is_some() && l.kitchen().attempts().any(is_running_inspection)
@@ -146,21 +145,19 @@ fn fail_verdict_from_earlier_boot_discards_pizza() {
 #[test]
 fn pizza_is_remade_if_camera_is_lost_before_reporting_verdict() {
     for state in [S::Prepped, S::Unloaded, S::Finished] {
-        for (rules, expected) in [(Rules(6), &[][..]), (Rules::LOST_VERDICTS, &[DiscardReason::VerdictLost])] {
-            let mut line = line_with_camera(rules);
-            line.order("o1", &["seen"]);
-            line.until("it is being inspected", |l| {
-                l.state() == Some(state) && l.kitchen().attempts().any(is_running_inspection)
-            });
-            line.reboot("cam1", 100);
-            ends_ready(&mut line);
-            assert_eq!(discards(&line), expected, "{state:?} under rules version {rules}");
-        }
+        let mut line = line_with_camera();
+        line.order("o1", &["seen"]);
+        line.until("it is being inspected", |l| {
+            l.state() == Some(state) && l.kitchen().attempts().any(is_running_inspection)
+        });
+        line.reboot("cam1", 100);
+        ends_ready(&mut line);
+        assert_eq!(discards(&line), [DiscardReason::VerdictLost], "{state:?}");
     }
 }
 
-fn line_with_camera(rules: Rules) -> Line {
-    let mut line = Line::under(rules);
+fn line_with_camera() -> Line {
+    let mut line = Line::bare();
     let devices = [("b1", BeforeOven), ("oven1", Oven), ("oven2", Oven), ("a1", AfterOven), ("cam1", Camera)];
     devices.into_iter().for_each(|(id, kind)| line.install(id, kind, 1));
     line.pass(1_000);

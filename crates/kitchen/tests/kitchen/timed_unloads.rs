@@ -38,13 +38,11 @@ fn with_waiting_robot() -> (Line, String) {
 
 #[test]
 fn timed_unload_saves_pizza_if_bake_ends_soon_after_outage_begins() {
-    for (rules, expected) in [(Rules::SAFE_FOOD, vec![DiscardReason::Burnt]), (Rules::TIMED_UNLOADS, vec![])] {
-        let mut line = nearly_baked(rules, 10_000, 100);
-        line.outage(60_000);
-        line.take_charge(true);
-        ends_ready(&mut line);
-        assert_eq!(discards(&line), expected, "rules {rules}");
-    }
+    let mut line = nearly_baked(Rules::NEWEST, 10_000, 100);
+    line.outage(60_000);
+    line.take_charge(true);
+    ends_ready(&mut line);
+    assert_eq!(discards(&line), []);
 }
 
 #[test]

@@ -24,7 +24,7 @@ use super::snapshot;
 use paced::Paced;
 
 pub use brigade_kitchen::state::backup::Error;
-pub use directory::{of_directory, of_directory_before};
+pub use directory::of_directory;
 pub use file::CopyFile;
 pub use inspect::{read_restored_state, read_state};
 pub use restore::{Restored, restore};

@@ -24,6 +24,7 @@ use super::super::options::Options;
 use super::super::types::{LogId, StoredMembership, Vote};
 use super::{Error, Summary, verify};
 use crate::snapshot::file::{Part, SnapshotReader};
+use crate::storage::archive::Overlay;
 use crate::storage::events;
 use crate::storage::identity::{Identity, IdentityFile, VoteSeen};
 use crate::storage::store::{ARCHIVE, STATE, Store, key};
@@ -118,8 +119,17 @@ fn fill(from: &Path, options: &Options, restored: &Restored) -> io::Result<Vec<T
             }
         }
     }
-    let kitchen = Kitchen::from_rows(state).and_then(|k| k.restored(restored.incarnation, restored.index));
-    let kitchen = kitchen.map_err(io::Error::other)?;
+    store.write(batch)?;
+    let mut batch = WriteBatch::default();
+    let mut kitchen = Kitchen::from_rows(state).map_err(io::Error::other)?;
+    if kitchen.is_outdated() {
+        let archive = Overlay::new(&store);
+        for row in kitchen.migrate(restored.copy.index + 1, &archive).archive {
+            store.put_row(&mut batch, ARCHIVE, &row.key, row.value.as_deref());
+        }
+        archive.failure()?;
+    }
+    let kitchen = kitchen.restored(restored.incarnation, restored.index).map_err(io::Error::other)?;
     invariants::check(&kitchen).map_err(io::Error::other)?;
     for (key, value) in kitchen.rows() {
         batch.put_cf(store.cf(STATE), key, value);

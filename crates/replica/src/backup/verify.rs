@@ -6,7 +6,7 @@ use std::path::Path;
 
 use brigade_kitchen::food_safety::{self, Chain, KeptRecord, text};
 use brigade_kitchen::invariants::ClosedOrders;
-use brigade_kitchen::{Kitchen, Rules, audit, invariants};
+use brigade_kitchen::{Kitchen, Rules, audit, invariants, rows};
 
 use super::{Error, Summary};
 use crate::snapshot::file::{Part, SnapshotReader};
@@ -26,7 +26,12 @@ pub fn verify(path: &Path) -> Result<Summary, Error> {
     let wrong = |why: String| Error::Damaged { path: path.to_owned(), why };
     let loaded = Kitchen::from_rows(state).map_err(|bad| wrong(bad.to_string()))?;
     archive.agrees_with(&loaded).map_err(wrong)?;
-    invariants::check(&loaded).map_err(wrong)?;
+    // The invariants hold only under today's rules, and none of them concerns the archive.
+    let mut migrated = loaded.clone();
+    if migrated.is_outdated() {
+        migrated.migrate(index + 1, &rows::InMemory::new());
+    }
+    invariants::check(&migrated).map_err(wrong)?;
     let meta = loaded.meta();
     Ok(Summary {
         kitchen,

@@ -180,12 +180,12 @@ impl RaftNode {
         self.write_greeting()
     }
 
-    /// Greets a member at one address. Returns None if the member responds, but its release does not support greetings.
-    pub(crate) async fn greet(&self, node: NodeId, at: &Peer) -> Result<Option<Greeting>, String> {
+    /// Greets a member at one address.
+    pub(crate) async fn greet(&self, node: NodeId, at: &Peer) -> Result<Greeting, String> {
         self.greet_within(response_limit(self.options()), node, at).await
     }
 
-    async fn greet_within(&self, limit: Duration, node: NodeId, at: &Peer) -> Result<Option<Greeting>, String> {
+    async fn greet_within(&self, limit: Duration, node: NodeId, at: &Peer) -> Result<Greeting, String> {
         let response = self.network().greet(node, at, &self.write_greeting(), limit).await;
         response.map_err(|why| format!("{}: {why}", at.peer))
     }
@@ -265,18 +265,16 @@ impl RaftNode {
         None
     }
 
-    fn accept_response(&self, node: NodeId, at: Peer, response: Option<Greeting>) -> Peer {
+    fn accept_response(&self, node: NodeId, at: Peer, response: Greeting) -> Peer {
         if let Some(line) = self.contacts().outages.lock().record_success(node, boottime_ms()) {
             tracing::info!("{line}");
         }
-        if let Some(response) = &response {
-            self.contacts().clock.lock().compare_with_peer(response.wall_ms, wall_ms());
-            self.contacts().peer_clocks.lock().record(node, response.wall_ms, boottime_ms());
-            self.disks().add_used_ids(&response.used_ids);
-            self.contacts().slowness.lock().record(node, response.is_slow);
-            self.progress().record_findings(node, response.stalls.clone());
-            response.roll.iter().for_each(|roll| self.check_roll(roll));
-        }
-        self.contacts().book.lock().set_route(node, at, response.unwrap_or_default())
+        self.contacts().clock.lock().compare_with_peer(response.wall_ms, wall_ms());
+        self.contacts().peer_clocks.lock().record(node, response.wall_ms, boottime_ms());
+        self.disks().add_used_ids(&response.used_ids);
+        self.contacts().slowness.lock().record(node, response.is_slow);
+        self.progress().record_findings(node, response.stalls.clone());
+        response.roll.iter().for_each(|roll| self.check_roll(roll));
+        self.contacts().book.lock().set_route(node, at, response)
     }
 }

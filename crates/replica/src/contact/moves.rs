@@ -41,7 +41,7 @@ impl RaftNode {
             return Err(format!("node {node} is not a member"));
         }
         let unreachable = |why| format!("node {node} can't be reached ({why}): start it, or correct the address");
-        let configured = self.greet(node, new).await.map_err(unreachable)?.and_then(|response| response.configured);
+        let configured = self.greet(node, new).await.map_err(unreachable)?.configured;
         match configured {
             Some(own) if own != *new && self.greet(node, &own).await.is_ok() => Err(format!(
                 "node {node} still responds at its configured address, {own}: update `nodes` in its configuration file, and restart it"

@@ -48,22 +48,16 @@ impl RaftNode {
         })
     }
 
-    async fn send_maintenance(&self, node: NodeId, peer: &Peer, on: bool, ticket: Option<Ticket>) -> io::Result<bool> {
+    async fn send_maintenance(&self, node: NodeId, peer: &Peer, on: bool, ticket: Ticket) -> io::Result<bool> {
         let limit = self.options().propose_limit;
         if node == self.node_id() {
             return tokio::time::timeout(limit, self.set_own_maintenance(on, ticket)).await?;
         }
-        if on {
-            self.sidelines().unconfirmed.lock().insert(node);
-        }
-        let is_applied =
-            self.network().set_maintenance(node, peer, on, ticket, limit).await.map_err(io::Error::other)?;
-        self.sidelines().unconfirmed.lock().remove(&node);
-        Ok(is_applied)
+        self.network().set_maintenance(node, peer, on, ticket, limit).await.map_err(io::Error::other)
     }
 
     /// Turns maintenance on or off for this node. The change is durable when this returns true. Returns false if the ticket is void.
-    pub(crate) async fn set_own_maintenance(&self, on: bool, ticket: Option<Ticket>) -> io::Result<bool> {
+    pub(crate) async fn set_own_maintenance(&self, on: bool, ticket: Ticket) -> io::Result<bool> {
         let node = self.clone();
         tokio::task::spawn_blocking(move || node.sidelines().set_maintenance(on, ticket)).await?
     }

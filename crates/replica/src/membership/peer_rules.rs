@@ -10,6 +10,8 @@ use tokio::sync::watch;
 
 use brigade_kitchen::{NodeId, Rules};
 
+use crate::transport::wire::Refused;
+
 /// The release of this program.
 pub(crate) const RELEASE: &str = env!("CARGO_PKG_VERSION");
 
@@ -21,13 +23,14 @@ pub(crate) struct PeerRules {
     own: Rules,
     heard: watch::Sender<BTreeMap<NodeId, Rules>>,
     releases: Mutex<BTreeMap<NodeId, String>>,
+    refusals: Mutex<BTreeMap<NodeId, Refused>>,
 }
 
 impl PeerRules {
     /// Creates the table for a node that supports rules versions up to `own`.
     pub fn new(node: NodeId, own: Rules) -> Self {
         let releases = Mutex::new(BTreeMap::from([(node, RELEASE.to_owned())]));
-        Self { own, heard: watch::Sender::new(BTreeMap::from([(node, own)])), releases }
+        Self { own, heard: watch::Sender::new(BTreeMap::from([(node, own)])), releases, refusals: Mutex::default() }
     }
 
     /// Returns the newest rules version that this replica supports.
@@ -35,21 +38,25 @@ impl PeerRules {
         self.own
     }
 
-    /// Records the newest rules version that a node supports. A node that announces no version is assumed to be running Brigade's first
-    /// release.
-    pub fn record_rules(&self, node: NodeId, says: Option<&str>) {
-        let rules = says.and_then(|text| text.parse().ok()).map_or(Rules::FIRST, Rules);
+    /// Records the rules version and the release that a node announces. Refuses a node that is older than the previous release.
+    pub fn admit(&self, node: NodeId, rules: Option<&str>, release: Option<&str>) -> Result<(), Refused> {
+        let rules = rules.and_then(|text| text.parse().ok()).map(Rules).unwrap_or_default();
         self.heard.send_if_modified(|heard| heard.insert(node, rules) != Some(rules));
-    }
-
-    /// Records the release that a node announces. A node that stops announcing one has been downgraded.
-    pub fn record_release(&self, node: NodeId, announced: Option<&str>) {
         let mut releases = self.releases.lock();
-        match announced.filter(|release| release.len() <= RELEASE_LENGTH_MAX) {
+        match release.filter(|release| release.len() <= RELEASE_LENGTH_MAX) {
             Some(release) if releases.get(&node).is_some_and(|known| known == release) => {}
             Some(release) => drop(releases.insert(node, release.to_owned())),
             None => drop(releases.remove(&node)),
         }
+        if rules < Rules::OLDEST { Err(self.report_once(node, Refused::OldRelease { node, rules })) } else { Ok(()) }
+    }
+
+    /// Logs a refusal unless it is the node's latest, and returns it. The refused node can't show it, because its release can't read it.
+    pub fn report_once(&self, node: NodeId, refused: Refused) -> Refused {
+        if self.refusals.lock().insert(node, refused.clone()).as_ref() != Some(&refused) {
+            tracing::warn!("Rejected node {node}: {refused}");
+        }
+        refused
     }
 
     pub fn find_release(&self, node: NodeId) -> Option<String> {

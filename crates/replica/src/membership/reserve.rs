@@ -45,14 +45,7 @@ impl RaftNode {
         if node == self.node_id() {
             return Ok(self.sidelines().renew_ticket());
         }
-        let answer = self.network().ask_standing(node, peer, self.options().propose_limit).await;
-        if let Some(standing) = answer.map_err(|why| why.to_string())? {
-            return Ok(standing);
-        }
-        // The member's release has no tickets. The response to a greeting announces its status.
-        self.greet(node, peer).await?;
-        let is_in_doubt = self.sidelines().unconfirmed.lock().contains(&node);
-        Ok(Standing { ticket: None, is_eligible: !is_in_doubt && self.sideline_of(node).is_none() })
+        self.network().ask_standing(node, peer, self.options().propose_limit).await.map_err(|why| why.to_string())
     }
 
     /// Returns the voters that remain once every change that has begun is complete. Fails unless a majority confirms this leader, because

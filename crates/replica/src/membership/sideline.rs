@@ -5,7 +5,7 @@
 //! change without a majority. Maintenance mode is recorded in a marker file in the data directory, so it survives restarts. `last_resort`
 //! describes the cases in which a sidelined node becomes the Raft leader.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::PathBuf;
@@ -49,8 +49,7 @@ pub(crate) type Ticket = u64;
 /// A node's answer to a leader that wants to change its maintenance mode, or to rely on it (see `reserve`).
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Standing {
-    /// None for releases before 0.5.0.
-    pub ticket: Option<Ticket>,
+    pub ticket: Ticket,
     /// True if the node may take charge, and no earlier request can change that.
     pub is_eligible: bool,
 }
@@ -68,8 +67,6 @@ pub(crate) struct Sidelines {
     ticket: Mutex<Ticket>,
     /// Held while the marker file is changed, which can outlast the request.
     writing: Mutex<()>,
-    /// The nodes that have not answered this node's request to enter maintenance. Matters only for releases without tickets.
-    pub unconfirmed: Mutex<BTreeSet<NodeId>>,
     /// Held while the leader checks and carries out a maintenance or a removal. Two requests could otherwise each count on the other's node.
     pub changing: tokio::sync::Mutex<()>,
 }
@@ -78,9 +75,9 @@ impl Sidelines {
     /// Loads this node's sideline status. Maintenance mode persists across restarts.
     pub fn load(node: NodeId, witness: bool, dir: PathBuf) -> Self {
         let maintenance = watch::Sender::new(dir.join(FILE).exists());
-        let (others, revisions, writing, unconfirmed, changing) = Default::default();
+        let (others, revisions, writing, changing) = Default::default();
         let ticket = Mutex::new(rand::random());
-        Self { node, witness, maintenance, dir, others, revisions, ticket, writing, unconfirmed, changing }
+        Self { node, witness, maintenance, dir, others, revisions, ticket, writing, changing }
     }
 
     /// Returns the reason why this node is sidelined, or None if the node may take charge.
@@ -102,13 +99,13 @@ impl Sidelines {
         let mut ticket = self.ticket.lock();
         *ticket = rand::random();
         let is_settled = self.writing.try_lock().is_some();
-        Standing { ticket: Some(*ticket), is_eligible: is_settled && self.own_status().is_none() }
+        Standing { ticket: *ticket, is_eligible: is_settled && self.own_status().is_none() }
     }
 
     /// Turns maintenance on or off for this node. The change is durable when this returns true. Returns false if the ticket is void.
-    pub fn set_maintenance(&self, on: bool, ticket: Option<Ticket>) -> io::Result<bool> {
+    pub fn set_maintenance(&self, on: bool, ticket: Ticket) -> io::Result<bool> {
         let _writing = self.writing.lock();
-        if ticket.is_some_and(|ticket| ticket != *self.ticket.lock()) {
+        if ticket != *self.ticket.lock() {
             return Ok(false);
         }
         if let Err(error) = self.write_marker(on) {
@@ -212,13 +209,13 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let node = Sidelines::load(2, false, dir.path().into());
         assert_eq!(node.own_status(), None);
-        node.set_maintenance(true, None).unwrap();
+        node.set_maintenance(true, node.renew_ticket().ticket).unwrap();
         assert_eq!(Sidelines::load(2, false, dir.path().into()).own_status(), Some(Sideline::Maintenance));
-        node.set_maintenance(false, None).unwrap();
-        node.set_maintenance(false, None).unwrap();
+        node.set_maintenance(false, node.renew_ticket().ticket).unwrap();
+        node.set_maintenance(false, node.renew_ticket().ticket).unwrap();
         assert_eq!((node.own_status(), Sidelines::load(2, false, dir.path().into()).own_status()), (None, None));
         let witness = Sidelines::load(3, true, dir.path().into());
-        witness.set_maintenance(true, None).unwrap();
+        witness.set_maintenance(true, witness.renew_ticket().ticket).unwrap();
         assert_eq!(witness.own_status(), Some(Sideline::Witness));
     }
 
@@ -243,7 +240,7 @@ mod tests {
         drop(writing);
         assert!(node.renew_ticket().is_eligible);
         fs::create_dir(dir.path().join(FILE)).unwrap();
-        assert!(node.set_maintenance(true, None).is_err());
+        assert!(node.set_maintenance(true, node.renew_ticket().ticket).is_err());
         assert!(!node.renew_ticket().is_eligible);
     }
 
@@ -254,12 +251,12 @@ mod tests {
             (Sidelines::load(1, false, dir.path().into()), Sidelines::load(2, false, dir.path().into()));
         let witness = Sidelines::load(3, true, dir.path().into());
         leader.record_status(3, leader.revision_of(3), &witness.own_header_value());
-        follower.set_maintenance(true, None).unwrap();
+        follower.set_maintenance(true, follower.renew_ticket().ticket).unwrap();
         leader.record_status(2, leader.revision_of(2), &follower.own_header_value());
         assert_eq!(leader.full_header_value(), "2=maintenance,3=witness");
         witness.replace_statuses(&leader.full_header_value());
         assert_eq!((witness.of(1), witness.of(2), witness.of(3)), (None, leader.of(2), leader.of(3)));
-        follower.set_maintenance(false, None).unwrap();
+        follower.set_maintenance(false, follower.renew_ticket().ticket).unwrap();
         leader.record_status(2, leader.revision_of(2), &follower.own_header_value());
         witness.replace_statuses(&leader.full_header_value());
         assert_eq!(witness.of(2), None);

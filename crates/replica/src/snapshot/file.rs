@@ -263,7 +263,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("s");
         let mut writer =
-            SnapshotWriter::new(File::create(&path).unwrap(), "c", &SnapshotMeta::default(), Rules::FIRST).unwrap();
+            SnapshotWriter::new(File::create(&path).unwrap(), "c", &SnapshotMeta::default(), Rules::OLDEST).unwrap();
         for n in 0..2_000u32 {
             writer.row(Part::State, &n.to_be_bytes(), &[7; 300]).unwrap();
         }

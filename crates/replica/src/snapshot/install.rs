@@ -158,7 +158,7 @@ mod tests {
         let applied = LogId { index: 77, ..openraft::testing::log_id::<crate::types::Types>(3, 1, 0) };
         let meta = SnapshotMeta { last_log_id: Some(applied), ..SnapshotMeta::default() };
         let file = shelf.temporary().unwrap();
-        let mut writer = SnapshotWriter::new(File::create(file.path()).unwrap(), "c", &meta, Rules::FIRST).unwrap();
+        let mut writer = SnapshotWriter::new(File::create(file.path()).unwrap(), "c", &meta, Rules::OLDEST).unwrap();
         state.iter().for_each(|(key, value)| writer.row(Part::State, key, value).unwrap());
         archive.iter().for_each(|(key, value)| writer.row(Part::Archive, key, value).unwrap());
         writer.finish().unwrap();

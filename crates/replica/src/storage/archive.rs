@@ -34,6 +34,11 @@ impl<'a> Overlay<'a> {
         self.rows.extend(rows.into_iter().map(|row| (row.key, row.value)));
     }
 
+    /// Returns the changed rows by key. A deleted row has no value.
+    pub fn into_changes(self) -> BTreeMap<Vec<u8>, Option<Vec<u8>>> {
+        self.rows
+    }
+
     /// Returns an error if an earlier read failed.
     pub fn failure(&self) -> io::Result<()> {
         self.failed.take().map_or(Ok(()), Err)

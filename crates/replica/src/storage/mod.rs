@@ -9,6 +9,7 @@ mod keeper;
 pub mod log_store;
 pub mod manifest;
 pub mod open;
+pub mod replay;
 pub mod space;
 pub mod state_machine;
 pub mod store;

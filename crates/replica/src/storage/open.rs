@@ -17,6 +17,7 @@ use super::state_machine::StateMachine;
 use super::store::{STATE, Store, is_damage, key};
 use super::writer::Writer;
 use crate::codec;
+use crate::conversion::Conversion;
 use crate::elections::Elections;
 use crate::error::Error;
 use crate::fatal::Fatal;
@@ -57,7 +58,7 @@ fn open_directory(options: &Options, fatal: &Fatal) -> Result<Opened, Error> {
     let store = open_database(&db, identity.identity(), fatal).map_err(damaged)?;
     let found = read_database_content(&store).map_err(damaged)?;
     identity.identity().verify(&found)?;
-    let (rules, known) = (rules(&store).map_err(damaged)?, options.rules_max);
+    let (rules, known) = (read_rules(&store).map_err(damaged)?, options.rules_max);
     if rules > known {
         return Err(Error::NewerRules { found: rules, known });
     }
@@ -65,7 +66,7 @@ fn open_directory(options: &Options, fatal: &Fatal) -> Result<Opened, Error> {
 }
 
 /// Returns the rules version of the kitchen in this database.
-fn rules(store: &Store) -> io::Result<Rules> {
+pub(crate) fn read_rules(store: &Store) -> io::Result<Rules> {
     let meta = store.get(STATE, &rows::meta_key())?;
     rows::rules_in(meta.as_deref()).map_err(codec::invalid)
 }
@@ -148,7 +149,8 @@ fn load(options: &Options, store: Arc<Store>, identity: IdentityFile, last_log: 
     install::resume(&store, &shelf)?;
     let applied: Option<LogId> = store.meta(key::APPLIED)?;
     let kitchen = install::load_kitchen(&store)?;
-    let replica = Arc::new(Replica::new(kitchen, applied.map_or(0, |id| id.index), last_log));
+    let conversion = Conversion::load(&store, &kitchen, &options.data_dir)?;
+    let replica = Arc::new(Replica::new(kitchen, applied.map_or(0, |id| id.index), last_log, conversion));
     let shelf = Arc::new(shelf);
     let state_machine = StateMachine::new(store.clone(), replica.clone(), shelf.clone(), options)?;
     let own =

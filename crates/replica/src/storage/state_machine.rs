@@ -16,7 +16,7 @@ use openraft::storage::{ApplyResponder, EntryResponder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
 use rocksdb::WriteBatch;
 
-use brigade_kitchen::{Applied, Command, Entry, Row, Rules};
+use brigade_kitchen::{Applied, Command, Entry, Epoch, Kitchen, Row, Rules};
 
 use super::archive::Overlay;
 use super::events;
@@ -108,26 +108,21 @@ impl StateMachine {
             let known = self.rules_max;
             return Err(io::Error::other(Error::NewerRules { found: to, known }));
         }
-        let applied = self.replica.change(|kitchen| kitchen.apply(index, entry, &batch.archive));
+        let apply =
+            |kitchen: &mut Kitchen| kitchen.can_replicate(entry).then(|| kitchen.apply(index, entry, &batch.archive));
+        let applied = self.replica.change(apply).ok_or_else(|| io::Error::other(Error::OlderRules { index }))?;
         if self.observer.is_some() {
             batch.digests.push(Digest::of(index, &applied, &self.replica.kitchen()));
         }
         let Applied { reply, events, rows, archive } = applied;
         batch.archive.failure()?;
         for row in &archive {
-            self.put_row(&mut batch.rows, ARCHIVE, &row.key, row.value.as_deref());
+            self.store.put_row(&mut batch.rows, ARCHIVE, &row.key, row.value.as_deref());
         }
         batch.archive.add(archive);
         batch.add_state_rows(rows);
         let observed = Observed { index, at: entry.at, wall: entry.wall, events };
         Ok(ApplyResult { reply: Some(reply), observed: Arc::new(observed) })
-    }
-
-    fn put_row(&self, batch: &mut WriteBatch, family: &str, key: &[u8], value: Option<&[u8]>) {
-        match value {
-            Some(value) => batch.put_cf(self.store.cf(family), key, value),
-            None => batch.delete_cf(self.store.cf(family), key),
-        }
     }
 
     /// Writes the batch, and then returns the replies to the proposers.
@@ -136,7 +131,7 @@ impl StateMachine {
             batch.add_state_rows(vec![self.replica.kitchen().first_row()]);
         }
         for (key, value) in &batch.state {
-            self.put_row(&mut batch.rows, STATE, key, value.as_deref());
+            self.store.put_row(&mut batch.rows, STATE, key, value.as_deref());
         }
         self.store.put_meta(&mut batch.rows, key::APPLIED, &batch.applied);
         self.store.write(batch.rows)?;
@@ -227,7 +222,8 @@ impl<'a> Batch<'a> {
 /// uninterrupted, or `TakeCharge` has informed the kitchen of the gap. An entry proposed on behalf of a client gives no such guarantee. The
 /// proposing node may have just started, in which case its clock does not account for the preceding downtime.
 fn has_reliable_timestamp(entry: &Entry) -> bool {
-    entry.epoch.is_some() || matches!(entry.command, Command::TakeCharge { .. })
+    // The entry that sets a new kitchen's rules precedes the first tenure.
+    entry.epoch.is_some_and(|epoch| epoch != Epoch(0)) || matches!(entry.command, Command::TakeCharge { .. })
 }
 
 impl RaftStateMachine<Types> for StateMachine {

@@ -44,6 +44,8 @@ pub(crate) mod key {
     pub const PEER_EDITIONS: &str = "peer_editions";
     pub const USED_IDS: &str = "used_ids";
     pub const LINEAGE: &str = "lineage";
+    pub const LOG_RULES: &str = "log_rules";
+    pub const CONVERTER: &str = "converter";
 }
 
 /// A key and its value, as RocksDB returns them.
@@ -103,6 +105,14 @@ impl Store {
         let bytes = self.get(META, key.as_bytes())?;
         let record = bytes.map(|b| codec::decode(&b)).transpose();
         self.fatal.check(&format!("record {key:?} of the database"), record)
+    }
+
+    /// Adds a row to a batch. A row without a value is deleted.
+    pub fn put_row(&self, batch: &mut WriteBatch, family: &str, key: &[u8], value: Option<&[u8]>) {
+        match value {
+            Some(value) => batch.put_cf(self.cf(family), key, value),
+            None => batch.delete_cf(self.cf(family), key),
+        }
     }
 
     /// Adds a `meta` record to a batch.

@@ -1,5 +1,5 @@
-//! The encoding of the response to an append request, and of a vote request. openraft's own types for these have changed since release
-//! 0.3.0, and replicas of different releases must understand each other. Used by `network` and `server`.
+//! The encoding of the response to an append request, and of a vote request. openraft's own types for these change between its versions,
+//! but replicas of different releases must understand each other. Used by `network` and `server`.
 
 use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult, VoteRequest};
 use serde::{Deserialize, Serialize};
@@ -46,7 +46,7 @@ pub(crate) struct Ballot {
     /// True if a leader has asked the candidate to take over.
     #[serde(default)]
     leadership_transfer: bool,
-    /// The vote of that leader. Releases before 0.4.0 neither send nor read it.
+    /// The vote of that leader.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     leadership_transfer_from: Option<Vote>,
 }

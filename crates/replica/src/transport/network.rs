@@ -26,7 +26,7 @@ use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 use tokio_util::io::ReaderStream;
 
-use brigade_kitchen::NodeId;
+use brigade_kitchen::{NodeId, Rules};
 use brigade_net::tls::PeerHttp;
 
 use super::commits::merge_commits;
@@ -35,6 +35,7 @@ use super::timeout::AdaptiveTimeout;
 use super::wire::{self, Refused};
 use crate::codec;
 use crate::contact::{Contacts, Greeting};
+use crate::conversion::claim::{Answer, Claim};
 use crate::elections::Elections;
 use crate::membership::disks::Disks;
 use crate::membership::peer_rules::{PeerRules, RELEASE};
@@ -118,25 +119,16 @@ impl Network {
         &self.elections
     }
 
-    /// Sends a greeting to a member, using only the given address. Returns None if the member runs a release that does not support
-    /// greetings.
+    /// Sends a greeting to a member, using only the given address.
     pub async fn greet(
         &self,
         target: NodeId,
         peer: &Peer,
         greeting: &Greeting,
         limit: Duration,
-    ) -> Result<Option<Greeting>, PeerRequestError> {
+    ) -> Result<Greeting, PeerRequestError> {
         let client = self.to(target, peer, &self.heartbeats);
-        match client.send(client.request_at(&peer.peer, wire::GREET), codec::encode(greeting).into(), limit).await {
-            Err(PeerRequestError::Status(StatusCode::NOT_FOUND)) => {}
-            response => return response.map(Some),
-        }
-        // A 404 could come from any web server. To confirm that this server really is the member, send a request that all releases support.
-        match client.send::<u64>(client.request_at(&peer.peer, wire::READ_INDEX), Body::default(), limit).await {
-            Ok(_) | Err(PeerRequestError::Refused(Refused::NoReadIndex)) => Ok(None),
-            Err(error) => Err(error),
-        }
+        client.send(client.request_at(&peer.peer, wire::GREET), codec::encode(greeting).into(), limit).await
     }
 
     /// Returns true if a replica accepts a greeting. Unlike `greet`, this records nothing about the replica, not even its disk ID.
@@ -173,17 +165,24 @@ impl Network {
         self.to(target, peer, &self.heartbeats).call(wire::TRANSFER, &request, limit).await
     }
 
-    /// Asks a member for a new ticket. Returns None if its release has no tickets.
+    /// Asks a member for a new ticket.
     pub async fn ask_standing(
         &self,
         target: NodeId,
         peer: &Peer,
         limit: Duration,
-    ) -> Result<Option<Standing>, PeerRequestError> {
-        match self.to(target, peer, &self.heartbeats).call(wire::STANDING, &(), limit).await {
-            Err(PeerRequestError::Status(StatusCode::NOT_FOUND)) => Ok(None),
-            response => response.map(Some),
-        }
+    ) -> Result<Standing, PeerRequestError> {
+        self.to(target, peer, &self.heartbeats).call(wire::STANDING, &(), limit).await
+    }
+
+    pub async fn send_claim(
+        &self,
+        target: NodeId,
+        peer: &Peer,
+        claim: Claim,
+        limit: Duration,
+    ) -> Result<Answer, PeerRequestError> {
+        self.to(target, peer, &self.heartbeats).call(wire::CLAIM, &claim, limit).await
     }
 
     /// Turns maintenance on or off for another node. Returns false if the ticket is void.
@@ -192,14 +191,10 @@ impl Network {
         target: NodeId,
         peer: &Peer,
         on: bool,
-        ticket: Option<Ticket>,
+        ticket: Ticket,
         limit: Duration,
     ) -> Result<bool, PeerRequestError> {
-        let client = self.to(target, peer, &self.heartbeats);
-        match ticket {
-            Some(ticket) => client.call(wire::TICKETED_MAINTENANCE, &(on, ticket), limit).await,
-            None => client.call(wire::MAINTENANCE, &on, limit).await.map(|()| true),
-        }
+        self.to(target, peer, &self.heartbeats).call(wire::TICKETED_MAINTENANCE, &(on, ticket), limit).await
     }
 }
 
@@ -291,8 +286,11 @@ impl PeerClient {
         let (edition, seen) = (self.disks.own_edition(), self.disks.edition_of(self.target));
         let request = request.header(wire::EDITION_HEADER, edition).header(wire::SEEN_HEADER, seen);
         let request = request.header(wire::LINEAGE_HEADER, self.disks.lineage());
-        let request =
+        let mut request =
             request.header(wire::RULES_HEADER, self.rules.own_rules().0).header(wire::RELEASE_HEADER, RELEASE);
+        if self.replica.conversion.is_cut() {
+            request = request.header(wire::LOG_RULES_HEADER, Rules::OLDEST.0);
+        }
         request.header(wire::SIDELINE_HEADER, self.sidelines.full_header_value())
     }
 
@@ -312,6 +310,10 @@ impl PeerClient {
         body: &B,
         limit: Duration,
     ) -> Result<A, RPCError<Types>> {
+        // A replica that can't apply its own log must not be elected.
+        if self.replica.awaits_conversion() {
+            return Err(Unreachable::new(&PeerRequestError::Failed("the data awaits its conversion".to_owned())).into());
+        }
         let mut request = self.request(path).header(wire::CLOCK_HEADER, self.clock());
         if path == wire::TRANSFER && self.elections.has_abdicated(Instant::now()) {
             request = request.header(wire::ABDICATED_HEADER, "true");
@@ -365,8 +367,7 @@ impl PeerClient {
             return Err(refused.unwrap_or(PeerRequestError::Status(status)));
         }
         self.disks.check_response(self.target, &disk, edition).map_err(PeerRequestError::Refused)?;
-        self.rules.record_rules(self.target, rules.as_deref());
-        self.rules.record_release(self.target, release.as_deref());
+        self.rules.admit(self.target, rules.as_deref(), release.as_deref()).map_err(PeerRequestError::Refused)?;
         self.sidelines.record_status(self.target, revision, &sideline);
         codec::decode(&body).map_err(|e| PeerRequestError::Failed(e.to_string()))
     }

@@ -21,6 +21,8 @@ use tokio::io::AsyncWriteExt;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use brigade_kitchen::Rules;
+
 use super::messages::{AppendResponse, Ballot};
 use super::wire::{self, Refused};
 use crate::codec;
@@ -37,9 +39,9 @@ pub fn router(node: RaftNode, stop: CancellationToken) -> Router {
         .route(wire::PRE_VOTE, post(pre_vote))
         .route(wire::TRANSFER, post(transfer))
         .route(wire::READ_INDEX, post(read_index))
-        .route(wire::MAINTENANCE, post(maintenance))
         .route(wire::STANDING, post(standing))
         .route(wire::TICKETED_MAINTENANCE, post(ticketed_maintenance))
+        .route(wire::CLAIM, post(claim))
         .route(wire::GREET, post(greet))
         .route(wire::AUDITION, post(audition))
         .route(wire::ALIVE, post(move || alive(stop)))
@@ -54,6 +56,7 @@ impl IntoResponse for Refused {
         let status = match self {
             Self::ForeignCluster { .. } | Self::WrongNode { .. } => StatusCode::FORBIDDEN,
             Self::OtherDisk { .. } | Self::OldCopy { .. } | Self::OtherLineage { .. } => StatusCode::FORBIDDEN,
+            Self::OldRelease { .. } | Self::OldLog { .. } => StatusCode::FORBIDDEN,
             Self::BadBody { .. } => StatusCode::BAD_REQUEST,
             Self::BadSnapshot { .. } => StatusCode::UNPROCESSABLE_ENTITY,
             Self::NoReadIndex => StatusCode::CONFLICT,
@@ -121,8 +124,12 @@ fn admitted(node: &RaftNode, path: &str, headers: &HeaderMap) -> Result<(), Refu
     node.disks().admit_lineage(from, says(wire::LINEAGE_HEADER).unwrap_or_default())?;
     node.disks().check_seen_edition(number(headers, wire::SEEN_HEADER))?;
     node.disks().check_request(from, disk, number(headers, wire::EDITION_HEADER))?;
-    node.peer_rules().record_rules(from, says(wire::RULES_HEADER));
-    node.peer_rules().record_release(from, says(wire::RELEASE_HEADER));
+    node.peer_rules().admit(from, says(wire::RULES_HEADER), says(wire::RELEASE_HEADER))?;
+    let is_raft = [wire::APPEND, wire::VOTE, wire::PRE_VOTE, wire::TRANSFER, wire::SNAPSHOT].contains(&path);
+    let is_cut = number(headers, wire::LOG_RULES_HEADER) >= Rules::OLDEST.0.into();
+    if is_raft && !is_cut && node.kitchen().is_outdated() {
+        return Err(node.peer_rules().report_once(from, Refused::OldLog { node: from }));
+    }
     Ok(())
 }
 
@@ -203,14 +210,12 @@ async fn greet(State(node): State<RaftNode>, headers: HeaderMap, bytes: Bytes) -
     Ok(codec::encode(&node.answer_greeting(number(&headers, wire::FROM_HEADER), body(&bytes)?)))
 }
 
-async fn audition(State(node): State<RaftNode>, headers: HeaderMap) -> Vec<u8> {
-    codec::encode(&node.audition(number(&headers, wire::FROM_HEADER)).await)
+async fn claim(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>, Refused> {
+    encoded(node.answer_claim(body(&bytes)?).await)
 }
 
-async fn maintenance(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>, Refused> {
-    let on = body(&bytes)?;
-    node.set_own_maintenance(on, None).await.map_err(|e| Refused::Unwritten { why: e.to_string() })?;
-    Ok(codec::encode(&()))
+async fn audition(State(node): State<RaftNode>, headers: HeaderMap) -> Vec<u8> {
+    codec::encode(&node.audition(number(&headers, wire::FROM_HEADER)).await)
 }
 
 async fn standing(State(node): State<RaftNode>) -> Result<Vec<u8>, Refused> {
@@ -222,7 +227,7 @@ async fn standing(State(node): State<RaftNode>) -> Result<Vec<u8>, Refused> {
 
 async fn ticketed_maintenance(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>, Refused> {
     let (on, ticket) = body(&bytes)?;
-    let written = node.set_own_maintenance(on, Some(ticket)).await;
+    let written = node.set_own_maintenance(on, ticket).await;
     Ok(codec::encode(&written.map_err(|e| Refused::Unwritten { why: e.to_string() })?))
 }
 

@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use brigade_kitchen::NodeId;
+use brigade_kitchen::{NodeId, Rules};
 
 pub(crate) const APPEND: &str = "/raft/append";
 pub(crate) const VOTE: &str = "/raft/vote";
@@ -11,15 +11,15 @@ pub(crate) const PRE_VOTE: &str = "/raft/pre-vote";
 pub(crate) const TRANSFER: &str = "/raft/transfer";
 pub(crate) const SNAPSHOT: &str = "/raft/snapshot";
 pub(crate) const READ_INDEX: &str = "/raft/read-index";
-/// Changes the maintenance mode without a ticket. Used only by and for releases before 0.5.0.
-pub(crate) const MAINTENANCE: &str = "/raft/maintenance";
-/// Asks a node for a new ticket, and whether it may take charge. Releases before 0.5.0 respond with 404.
+/// Asks a node for a new ticket, and whether it may take charge.
 pub(crate) const STANDING: &str = "/raft/standing";
 /// Changes the maintenance mode, unless the ticket is void.
 pub(crate) const TICKETED_MAINTENANCE: &str = "/raft/ticketed-maintenance";
 pub(crate) const GREET: &str = "/raft/greet";
-/// Asks a follower whether it would lead better. Releases before 0.4.0 respond with 404.
+/// Asks a follower whether it would lead better.
 pub(crate) const AUDITION: &str = "/raft/audition";
+/// Asks for the right to convert the data of an earlier release.
+pub(crate) const CLAIM: &str = "/raft/claim";
 /// Liveness endpoint. The response stays open as long as this process is running, so that the caller notices when the process exits.
 pub(crate) const ALIVE: &str = "/raft/alive";
 
@@ -39,7 +39,9 @@ pub(crate) const SEEN_HEADER: &str = "x-brigade-seen";
 pub(crate) const LINEAGE_HEADER: &str = "x-brigade-lineage";
 /// The newest rules version that the sender supports, in requests and responses.
 pub(crate) const RULES_HEADER: &str = "x-brigade-rules";
-/// The sender's release, in requests and responses. Releases before 0.3.0 don't send it.
+/// In a request, the oldest rules version in the sender's snapshot and log. Missing until the sender has cut its log (see `conversion`).
+pub(crate) const LOG_RULES_HEADER: &str = "x-brigade-log-rules";
+/// The sender's release, in requests and responses.
 pub(crate) const RELEASE_HEADER: &str = "x-brigade-release";
 /// The sidelined nodes. In a response, the header gives only the sender's own status. In a request, it lists every sidelined node that the
 /// sender knows of. Servers read this header only in append requests, which always come from a leader.
@@ -103,6 +105,18 @@ pub enum Refused {
         /// Lineage of the caller.
         theirs: String,
     },
+    /// The node supports none of this release's rules versions.
+    #[error(
+        "node {node} supports rules only up to version {rules}, but this release needs version {oldest}: upgrade that node, and remove its \
+         rules_max (docs/operate/upgrades.md)",
+        oldest = Rules::OLDEST
+    )]
+    OldRelease { node: NodeId, rules: Rules },
+    /// The sender's log may have entries that the receiver would have to apply under rules that it lacks.
+    #[error(
+        "this node can't apply the log of node {node}, which begins under older rules: upgrade that node (docs/operate/upgrades.md)"
+    )]
+    OldLog { node: NodeId },
     /// The body can't be decoded.
     #[error("the body can't be read: {why}")]
     BadBody { why: String },

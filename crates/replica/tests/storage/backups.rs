@@ -140,7 +140,7 @@ async fn kitchen_is_restored_from_single_surviving_data_directory() {
     old.stop_all().await;
     let (left, copy) = (old.dir(2), dir.path().join("copy"));
     let before = files(&left);
-    let notes = of_directory(&left, &copy).unwrap();
+    let notes = of_directory(&left, &copy, None).unwrap();
     assert_eq!((notes, files(&left)), (vec![], before), "the directory is not modified");
     assert_eq!(verify(&copy).unwrap().open_orders, 51);
     let (mut new, _) = restored(&copy, Some(40)).await;
@@ -170,7 +170,7 @@ async fn backup_of_directory_includes_unapplied_entries() {
     old.stop_all().await;
     let _ = lost.await;
     let copy = dir.path().join("copy");
-    of_directory(&old.dir(node), &copy).unwrap();
+    of_directory(&old.dir(node), &copy, None).unwrap();
     assert_eq!(verify(&copy).unwrap().open_orders, 2);
 }
 

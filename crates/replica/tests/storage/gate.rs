@@ -1,11 +1,10 @@
 //! Holds back a replica's messages, as a slow link would.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use axum::extract::{Request, State};
-use axum::http::StatusCode;
 use axum::middleware::Next;
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use tokio::sync::watch;
 
 /// The messages that a closed gate holds back, by the path of their route.
@@ -19,17 +18,11 @@ pub enum Messages<'a> {
 #[derive(Clone, Default)]
 pub struct Gate {
     held: watch::Sender<Option<Messages<'static>>>,
-    hidden: Arc<OnceLock<&'static str>>,
 }
 
 impl Gate {
     pub fn close(&self, messages: Messages<'static>) {
         self.held.send_replace(Some(messages));
-    }
-
-    /// Answers a route with 404, as an earlier release would.
-    pub fn hide_route(&self, path: &'static str) {
-        self.hidden.set(path).unwrap();
     }
 
     pub fn open(&self) {
@@ -49,9 +42,6 @@ impl Gate {
 
 pub async fn hold_back(State(gate): State<Gate>, request: Request, next: Next) -> Response {
     let path = request.uri().path().to_owned();
-    if gate.hidden.get().is_some_and(|hidden| *hidden == path) {
-        return StatusCode::NOT_FOUND.into_response();
-    }
     gate.pass(Messages::Requests(&path)).await;
     let response = next.run(request).await;
     gate.pass(Messages::Responses(&path)).await;

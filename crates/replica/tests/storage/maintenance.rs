@@ -78,31 +78,6 @@ async fn delayed_request_of_former_leader_is_ignored() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn earlier_release_is_no_successor_after_abandoned_request() {
-    let (mut cluster, leader) = start_with_one_successor().await;
-    let gate = &cluster.running[&2].gate;
-    gate.hide_route("/raft/standing");
-    gate.close(Messages::Requests("/raft/maintenance"));
-    tokio::select! {
-        () = gate.wait_for_message() => {}
-        result = leader.set_maintenance(2, true) => panic!("the request passed the gate: {result:?}"),
-    }
-    assert_eq!(leader.set_maintenance(1, true).await, Err(MemberError::NobodyElse(1)));
-    cluster.stop_all().await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn earlier_release_is_successor_outside_maintenance() {
-    let (mut cluster, leader) = start_with_one_successor().await;
-    cluster.running[&2].gate.hide_route("/raft/standing");
-    leader.set_maintenance(2, true).await.unwrap();
-    assert_eq!(leader.set_maintenance(1, true).await, Err(MemberError::NobodyElse(1)));
-    leader.set_maintenance(2, false).await.unwrap();
-    assert_eq!(leader.set_maintenance(1, true).await, Ok(()));
-    cluster.stop_all().await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn last_eligible_node_cannot_be_removed() {
     let (mut cluster, leader) = start_with_one_successor().await;
     leader.set_maintenance(1, true).await.unwrap();

@@ -58,17 +58,13 @@ impl Simulation {
     }
 }
 
-/// Shows that the judge can fail.
 #[test]
-fn jammed_unload_leads_to_collision_only_under_rules_version_9() {
-    for rules in [Rules(9), Rules::NEWEST] {
-        let mut sim = Simulation::new(1, false, Some(rules));
-        for robot in &sim.devices {
-            robot.knobs.jam_next(Action::Unload, brigade_device_sim::sim::Grip::Empty);
-        }
-        sim.run_until(480_000);
-        assert!(sim.read_kitchen().devices().any(|robot| robot.failures_total > 0), "no unload has jammed");
-        let collision = sim.world.find_collision();
-        assert_eq!(collision.is_some(), rules == Rules(9), "{collision:?}");
+fn jammed_unload_leads_to_no_collision() {
+    let mut sim = Simulation::new(1, false, Some(Rules::NEWEST));
+    for robot in &sim.devices {
+        robot.knobs.jam_next(Action::Unload, brigade_device_sim::sim::Grip::Empty);
     }
+    sim.run_until(480_000);
+    assert!(sim.read_kitchen().devices().any(|robot| robot.failures_total > 0), "no unload has jammed");
+    assert_eq!(sim.world.find_collision(), None);
 }

@@ -1,27 +1,22 @@
 //! Simulates guests who schedule orders for later or change their minds, and staff who hand out the wrong order.
 
-use brigade_kitchen::{Command, NewOrder, Order, OrderChange, OrderId, Rules};
+use brigade_kitchen::{Command, NewOrder, Order, OrderChange, OrderId};
 
 use crate::raft::Purpose;
 use crate::run::Simulation;
 
 impl Simulation {
-    /// Returns the node in charge, if its kitchen supports scheduled orders and order changes.
-    fn find_upgraded_leader(&self) -> Option<usize> {
-        self.in_charge().filter(|node| self.nodes[*node].kitchen.rules() >= Rules::ORDER_CHANGES)
-    }
-
     /// Sometimes turns a new order into a scheduled one. The requested time is based on the leader's wall clock. That clock may jump before
     /// the order reaches the kitchen.
     pub fn maybe_postpone(&mut self, new: &mut NewOrder) {
-        if let Some(node) = self.find_upgraded_leader().filter(|_| self.chance.happens(2_500)) {
+        if let Some(node) = self.in_charge().filter(|_| self.chance.happens(2_500)) {
             new.ready_wall = Some(self.wall(node) + self.chance.between(500_000, 900_000) / self.speed);
         }
     }
 
     /// Occasionally changes an order. Each request is sent twice to simulate a retry.
     pub fn maybe_change_order(&mut self) {
-        let Some(node) = self.find_upgraded_leader().filter(|_| self.chance.happens(3_000)) else { return };
+        let Some(node) = self.in_charge().filter(|_| self.chance.happens(3_000)) else { return };
         let open: Vec<Order> = self.nodes[node].kitchen.orders().cloned().collect();
         let (order, change) = if !open.is_empty() && self.chance.happens(6_000) {
             let order = &open[self.chance.below(open.len())];

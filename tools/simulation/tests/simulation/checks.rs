@@ -168,7 +168,7 @@ impl Checks {
                     return Err(format!("epoch {epoch} is not higher than the previous epoch {}", self.epoch));
                 }
                 Event::InCharge { epoch, .. } => self.epoch = *epoch,
-                Event::RulesRaised { rules } if *rules >= Rules::SAFE_FOOD => {
+                Event::RulesRaised { rules } => {
                     self.safe_since = Some(self.digests.len() as u64);
                     self.doubts_since = self.safe_since.filter(|_| *rules >= Rules::DOUBTS);
                 }

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 
 use brigade_device_sim::line::{Line, READY_MADE};
 use brigade_kitchen::rows::{self, InMemory};
-use brigade_kitchen::{Entry, Kitchen, Row};
+use brigade_kitchen::{Entry, Kitchen, Row, Rules};
 
 use crate::many::{Plan, run_many};
 use crate::run::{Outcome, Simulation};
@@ -18,6 +18,9 @@ use crate::run::{Outcome, Simulation};
 const PARTS: [&str; 3] = ["events", "rows", "archive rows"];
 
 type Effects = [u64; 3];
+
+/// The rows of the state and of the archive, each as keys and values.
+type Start = [Vec<(Vec<u8>, Vec<u8>)>; 2];
 
 fn find_folder() -> PathBuf {
     std::env::var_os("LOGS").expect("LOGS names a folder").into()
@@ -33,17 +36,30 @@ fn hash_rows<'a>(rows: impl Iterator<Item = &'a Row>) -> u64 {
     hash_value(Vec::from_iter(rows.map(|row| (&row.key, &row.value))))
 }
 
-/// Applies the entries to a new kitchen.
-fn list_effects(log: &[Entry]) -> Vec<Effects> {
+/// Applies the entries up to the switch to the newest rules, which later releases can't replay. Returns the rows, and the other entries.
+fn apply_beginning(log: &[Entry]) -> (Start, &[Entry]) {
     let mut kitchen = Kitchen::default();
     let mut archive = InMemory::default();
+    let mut rest = log;
+    while let Some((entry, later)) = rest.split_first().filter(|_| kitchen.rules() < Rules::NEWEST) {
+        let applied = kitchen.apply(kitchen.index() + 1, entry, &archive);
+        rows::write(&mut archive, &applied.archive);
+        rest = later;
+    }
+    ([kitchen.rows(), Vec::from_iter(archive)], rest)
+}
+
+fn list_effects([state, archive]: Start, log: &[Entry]) -> Vec<Effects> {
+    let mut kitchen = Kitchen::from_rows(state).expect("the rows are valid");
+    let mut archive = InMemory::from_iter(archive);
+    let first = kitchen.index() + 1;
     let apply = |(entry, index)| {
         let applied = kitchen.apply(index, entry, &archive);
         rows::write(&mut archive, &applied.archive);
         let state = hash_rows(applied.rows.iter().chain([&kitchen.first_row()]));
         [hash_value(rows::encode(&applied.events)), state, hash_rows(applied.archive.iter())]
     };
-    log.iter().zip(1..).map(apply).collect()
+    log.iter().zip(first..).map(apply).collect()
 }
 
 /// A run that fails its checks is recorded too: a fault of a release is part of what later ones must repeat.
@@ -51,7 +67,8 @@ fn record_run(layout: &str, seed: u64, mut sim: Simulation) -> Outcome {
     sim.run_to_end();
     let log: Vec<Entry> = sim.raft.log.into_iter().map(|logged| logged.entry).collect();
     let path = find_folder().join(format!("{layout}.{seed}"));
-    fs::write(path, rows::encode(&(&log, list_effects(&log)))).expect("the log can be written");
+    let (start, log) = apply_beginning(&log);
+    fs::write(path, rows::encode(&(&start, log, list_effects(start.clone(), log)))).expect("the log can be written");
     Outcome { seed, failure: None, seen: sim.seen, trace: sim.trace, virtual_ms: sim.now }
 }
 
@@ -74,8 +91,9 @@ fn every_recorded_entry_has_its_recorded_effects() {
     for file in fs::read_dir(find_folder()).expect("the folder exists") {
         let path = file.expect("the folder is readable").path();
         let bytes = fs::read(&path).expect("the log is readable");
-        let (log, recorded): (Vec<Entry>, Vec<Effects>) = rows::decode(&bytes).expect("the log can be decoded");
-        for (n, (now, then)) in list_effects(&log).into_iter().zip(recorded).enumerate() {
+        let (start, log, recorded): (Start, Vec<Entry>, Vec<Effects>) =
+            rows::decode(&bytes).expect("the log can be decoded");
+        for (n, (now, then)) in list_effects(start, &log).into_iter().zip(recorded).enumerate() {
             let part = (0..PARTS.len()).find(|part| now[*part] != then[*part]).map(|part| PARTS[part]);
             assert_eq!(part, None, "{}: entry {} has other effects: {:?}", path.display(), n + 1, log[n]);
         }

@@ -78,17 +78,15 @@ fn pizzas_fall_off_belt_only_during_long_outage() {
 }
 
 #[test]
-fn conveyor_mistaken_for_deck_oven_bakes_only_if_rules_version_supports_conveyors() {
-    for rules in [Rules(4), Rules::CONVEYORS] {
-        let mut sim = with_conveyors(1, false, Some(rules));
-        sim.run_until(2_900);
-        // Record the oven's facts without the `conveyor` field, as an older release would.
-        let (oven, node) = (&sim.devices[BELTS[0].0], sim.in_charge().expect("a node is in charge"));
-        let facts = Facts { conveyor: None, ..to_facts(&oven.facts) };
-        let command = Command::RecordFacts { device: oven.id.clone(), boot: 0, facts };
-        sim.propose(node, command, Some(sim.nodes[node].kitchen.epoch()), crate::raft::Purpose::Other);
-        let sim = finish(sim);
-        assert!(sim.seen.0.contains_key("refused RejectedInvalid"));
-        assert_eq!((count_bakes(&sim) > 0, sim.checks.remade), (rules == Rules::CONVEYORS, 0), "rules {rules}");
-    }
+fn conveyor_mistaken_for_deck_oven_bakes_once_its_facts_are_recorded() {
+    let mut sim = with_conveyors(1, false, Some(Rules::NEWEST));
+    sim.run_until(2_900);
+    // Record the oven's facts without the `conveyor` field, as an older release would.
+    let (oven, node) = (&sim.devices[BELTS[0].0], sim.in_charge().expect("a node is in charge"));
+    let facts = Facts { conveyor: None, ..to_facts(&oven.facts) };
+    let command = Command::RecordFacts { device: oven.id.clone(), boot: 0, facts };
+    sim.propose(node, command, Some(sim.nodes[node].kitchen.epoch()), crate::raft::Purpose::Other);
+    let sim = finish(sim);
+    assert!(sim.seen.0.contains_key("refused RejectedInvalid"));
+    assert_eq!((count_bakes(&sim) > 0, sim.checks.remade), (true, 0));
 }

@@ -17,7 +17,7 @@ const RUNS: usize = 5;
 /// True if the run ends with the newest rules version.
 fn ends_with_newest_rules(log: &[Entry]) -> bool {
     let is_raise = |e: &Entry| matches!(e.command, Command::RaiseRules { to } if to == Rules::NEWEST);
-    Rules::NEWEST == Rules::FIRST || log.iter().any(is_raise)
+    log.iter().any(is_raise)
 }
 
 #[test]

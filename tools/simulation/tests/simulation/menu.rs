@@ -5,7 +5,7 @@ use brigade_kitchen::dish::{Amounts, RecipeOption};
 use brigade_kitchen::item::{Choice, Part, Quantity};
 use brigade_kitchen::menu::{Article, Mark};
 
-use brigade_kitchen::{Command, DeviceKind, Item, MenuChange, NewOrder, Recipe, Rules};
+use brigade_kitchen::{Command, DeviceKind, Item, MenuChange, NewOrder, Recipe};
 
 use crate::raft::Purpose;
 use crate::run::Simulation;
@@ -17,7 +17,7 @@ fn id<T: std::str::FromStr<Err: std::fmt::Debug>>(text: &str) -> T {
 impl Simulation {
     pub fn manage_menu(&mut self, node: usize) {
         let kitchen = &self.nodes[node].kitchen;
-        if self.is_healed || kitchen.rules() < Rules::MENU {
+        if self.is_healed {
             return;
         }
         if kitchen.recipe(&id("special")).is_none() || self.chance.happens(1_000) {

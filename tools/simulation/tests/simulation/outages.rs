@@ -56,7 +56,7 @@ fn measure_pizzas_lost_in_outages() {
     let seeds = setting("SEEDS").unwrap_or(KITCHENS);
     println!("{seeds} kitchens per row; pizzas per kitchen: remade, burnt in the oven, burnt and served");
     for span_ms in setting("OUTAGE_MS").map_or(vec![0, 5_000, 20_000, 60_000, 120_000], |ms| vec![ms]) {
-        for rules in setting("RULES").map_or(vec![Rules::RETENTION, Rules::NEWEST], |rules| vec![Rules(rules)]) {
+        for rules in setting("RULES").map_or(vec![Rules::NEWEST], |rules| vec![Rules(rules)]) {
             let Cost { remade, burnt, served } = cost(seeds, rules, span_ms);
             let each = |count: usize| count as f64 / seeds as f64;
             let (remade, burnt, served) = (each(remade as usize), each(burnt), each(served));

@@ -188,8 +188,8 @@ impl Simulation {
         } else {
             choice
         };
-        // Some kitchens start with an old rules version, and are upgraded during the fault phase.
-        let choice = if chance.happens(2_500) && line.is_none() { Rules::FIRST } else { Rules::NEWEST };
+        // Some kitchens start with the previous rules version, and are upgraded during the fault phase.
+        let choice = if chance.happens(2_500) && line.is_none() { Rules::OLDEST } else { Rules::NEWEST };
         let knows = calm.unwrap_or(choice);
         let nodes = (0..3).map(|_| Node::new(brokers, clock(&mut chance), knows)).collect();
         let mut device = |&(id, kind, stage, lanes): &(&str, DeviceKind, Option<&str>, u8)| {

@@ -2,7 +2,7 @@
 
 use brigade_device_sim::sim::{Faults, Grip};
 use brigade_kitchen::DeviceKind;
-use brigade_kitchen::{Millis, Rules};
+use brigade_kitchen::Millis;
 
 use crate::agenda::Event;
 use crate::bus::NetworkFaults;
@@ -226,10 +226,6 @@ impl Simulation {
             }
             11 => {
                 let lag_ms = self.chance.between(100, 2_500);
-                // The first rules take a late sensor for a lost pizza, and some kitchens are never upgraded.
-                if self.nodes.iter().all(|node| node.kitchen.rules() < Rules::LATE_SENSORS) {
-                    return;
-                }
                 self.seen.count("late sensors");
                 self.trace.note(|| format!("!! the sensors of {} are {lag_ms} ms late", self.devices[device].id));
                 self.devices[device].knobs.delay_sensors(lag_ms);

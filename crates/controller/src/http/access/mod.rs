@@ -149,8 +149,7 @@ impl Api {
                 name: known.new.name.clone(),
                 role: known.new.role,
                 is_root: known.is_root || is_first_token(known),
-                places_orders: known.places_orders
-                    || (known.new.role == Role::Backend && !kitchen.rules().has_shop_role()),
+                places_orders: known.places_orders,
                 ends_wall: known.ends_wall(),
                 used_hour: known.used_hour,
             })

@@ -12,13 +12,13 @@ use brigade_kitchen::webhooks::{AlertLog, WebhookRow};
 use brigade_net::clock::boottime_ms;
 use brigade_net::files;
 use brigade_web::webhook::alerts::{ALERTS, Alert, Attempt, HEARTBEAT, Outbox, UPKEEP, convert_pause};
-use brigade_web::webhook::{ProblemList, Severity, dispatch};
+use brigade_web::webhook::{ProblemList, dispatch};
 
 use super::health_report::follow_problems;
 use crate::http::state::Api;
 use crate::http::state::observation::{cut_off, is_under_control, observe};
 use crate::upkeep::Upkeep;
-use crate::upkeep::alerts::{list_rows, may_record, record_attempt, to_receiver};
+use crate::upkeep::alerts::{list_rows, record_attempt, to_receiver};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const HEARTBEAT_MS: u64 = 60_000;
@@ -53,22 +53,13 @@ struct Alerting {
     /// The receivers to which this node owed a message when it stopped.
     owed: BTreeSet<String>,
     has_owed_file: bool,
-    /// True if an earlier leader may have reported a fault. Before rules version 10, the log does not say.
-    may_have_been_told: bool,
 }
 
 impl Alerting {
     fn new(api: Api, outbox: Outbox) -> Self {
         let has_owed_file = locate_owed_file(&api).exists();
         let owed = list_rows(api.node()).into_iter().filter(|row| has_owed_file && !is_for_heartbeats(row));
-        Self {
-            owed: owed.map(|row| row.webhook.id).collect(),
-            api,
-            outbox,
-            heartbeat_at: 0,
-            has_owed_file,
-            may_have_been_told: false,
-        }
+        Self { owed: owed.map(|row| row.webhook.id).collect(), api, outbox, heartbeat_at: 0, has_owed_file }
     }
 
     async fn check(&mut self) {
@@ -97,7 +88,7 @@ impl Alerting {
             let stored = stored.unwrap_or_default();
             let is_heartbeat = attempt.notice.order == HEARTBEAT;
             let is_settled = match role {
-                Role::Leader if !may_record(node) => false,
+                Role::Leader if !node.is_leading() => false,
                 Role::Leader if is_heartbeat && !is_news(&attempt, &stored) => true,
                 Role::Leader => record_attempt(node, &attempt, is_heartbeat).await,
                 Role::Follower | Role::CutOff if attempt.notice.order != ALERTS => true,
@@ -115,11 +106,6 @@ impl Alerting {
 
     /// Reports the problems that the headline shows.
     fn report_cooking(&mut self, rows: &[WebhookRow], role: Role, problems: &ProblemList) {
-        let is_recorded = self.api.node().with_kitchen(|kitchen| kitchen.rules().records_alerts());
-        if role == Role::Follower && problems.is_settled {
-            let is_well = problems.lasting.iter().all(|problem| Severity::parse(&problem.level) == Severity::Upkeep);
-            self.may_have_been_told = !is_well && !is_recorded;
-        }
         let is_alone = role == Role::CutOff && problems.lasting.iter().any(|problem| problem.cause == "control");
         let unrecorded = self.outbox.list_attempts().into_iter().filter(|attempt| attempt.notice.order == ALERTS);
         let mut owed: BTreeSet<String> = unrecorded.map(|attempt| attempt.receiver.0.id).collect();
@@ -130,12 +116,12 @@ impl Alerting {
                 continue;
             }
             let mut stored = alerts.clone();
-            if self.owed.contains(&webhook.id) || (self.may_have_been_told && !is_recorded) {
+            if self.owed.contains(&webhook.id) {
                 stored.doubt_topic(ALERTS);
             }
             self.outbox.report_problems(&webhook.id, ALERTS, &self.api.sources().cluster.kitchen, problems, &stored);
         }
-        self.update_owed_file(!owed.is_empty() && is_recorded);
+        self.update_owed_file(!owed.is_empty());
     }
 
     /// A failing disk must not hold up an alarm, so nothing waits for the file.

@@ -42,7 +42,7 @@ pub async fn show(State(api): State<Api>) -> Answer<Checklist> {
             ("alerts", has_working_receiver(kitchen)),
             ("pizza", packed > 0),
         ];
-        if kitchen.recipes().any(|recipe| needs_allergen_check(recipe, kitchen)) {
+        if kitchen.recipes().any(|recipe| needs_allergen_check(recipe)) {
             steps.insert(1, ("allergens", false));
         }
         Checklist::new(packed < TEST_PIZZAS_MAX, &steps)
@@ -50,10 +50,10 @@ pub async fn show(State(api): State<Api>) -> Answer<Checklist> {
 }
 
 /// An owner may leave single allergens unknown, such as those that their law does not name.
-fn needs_allergen_check(recipe: &Recipe, kitchen: &Kitchen) -> bool {
+fn needs_allergen_check(recipe: &Recipe) -> bool {
     let is_blank = |own: Statement| own.allergens.is_empty() && own.list_free().is_empty();
     let is_unstated = || recipe.allergen_law.is_none() || recipe.list_statements().any(is_blank);
-    recipe.state_allergens().is_unconfirmed || (kitchen.rules().doubts_unstated() && is_unstated())
+    recipe.state_allergens().is_unconfirmed || is_unstated()
 }
 
 /// Returns true if someone besides the owner has access. The nodes' own tokens are added by their enrolment.
@@ -63,8 +63,7 @@ fn has_staff(kitchen: &Kitchen) -> bool {
     people.len() > 1 || people.iter().any(|role| *role != Role::Admin)
 }
 
-/// Before rules version 10, the kitchen does not record whether a message has arrived.
 fn has_working_receiver(kitchen: &Kitchen) -> bool {
     let mut rows = kitchen.webhooks().values().filter(|row| row.webhook.shop.as_deref() == Some(ALERTS));
-    rows.any(|row| (row.alerts.is_confirmed && !row.alerts.is_failing()) || !kitchen.rules().records_alerts())
+    rows.any(|row| row.alerts.is_confirmed && !row.alerts.is_failing())
 }

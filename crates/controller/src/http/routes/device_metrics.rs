@@ -19,7 +19,7 @@ impl Page {
         add("brigade_device_failures_total", "counter", "Failures of the device.", &|device| {
             Some(device.failures_total)
         });
-        let count_waste = |device: &Device| kitchen.count_waste_of(&device.id);
+        let count_waste = |device: &Device| Some(kitchen.count_waste_of(&device.id));
         add("brigade_device_wasted_pizzas_total", "counter", "Pizzas whose loss the device caused.", &count_waste);
         let paces = devices().flat_map(|device| {
             device.facts.actions.iter().filter_map(|fact| {

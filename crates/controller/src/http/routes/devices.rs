@@ -137,7 +137,7 @@ async fn direct(
     said: impl Into<OverrideBody>,
     directive: Directive,
 ) -> Result<Answer<DeviceView>, Problem> {
-    let asked = build_override_context(said.into(), api, requester)?;
+    let asked = build_override_context(said.into(), requester)?;
     let actor = asked.signature();
     api.write(asked, Command::DirectDevice { device: id.clone(), directive, actor }).await?;
     let seen = api.read_now(|kitchen, now| kitchen.device(&id).map(|d| describe_device(d, kitchen, now)));

@@ -153,7 +153,7 @@ async fn set_held(
     held: bool,
 ) -> Result<Answer<KitchenView>, Problem> {
     let ZoneBody { zone, actor, reason, overrides } = body;
-    let asked = build_override_context(OverrideBody { actor, reason, overrides }, api, requester)?;
+    let asked = build_override_context(OverrideBody { actor, reason, overrides }, requester)?;
     // Skip name validation when releasing an existing hold. An earlier version may have accepted a zone name that is now invalid.
     let ends_hold = !held && api.node().with_kitchen(|kitchen| kitchen.held_zones().contains(&zone));
     let zone = if ends_hold { zone } else { check_text("zone", zone, 48)? };

@@ -1,13 +1,12 @@
 //! Parses requests that override holds placed by other people. The kitchen decides whether to grant each request (`kitchen::holds`).
 
+use brigade_kitchen::AuditContext;
 use brigade_kitchen::access::NAME_LENGTH_MAX;
 use brigade_kitchen::holds::HOLDS_MAX;
-use brigade_kitchen::{AuditContext, Kitchen};
 
 use crate::http::extract::check_text;
 use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{ACTOR_LENGTH_MAX, Requester, Word};
-use crate::http::state::Api;
 
 pub use brigade_api::kitchen::hold::OverrideBody;
 
@@ -17,18 +16,13 @@ const OWNER_LENGTH_MAX: usize = NAME_LENGTH_MAX + 2 + ACTOR_LENGTH_MAX;
 /// Builds the audit context, including the owners whose holds are being overridden.
 pub(in crate::http) fn build_override_context(
     body: OverrideBody,
-    api: &Api,
+
     requester: &Requester,
 ) -> Result<AuditContext, Problem> {
     let OverrideBody { actor, reason, overrides } = body;
     let mut asked = requester.audit_context(&Word { actor, reason })?;
     if overrides.len() > HOLDS_MAX {
         return Err(Problem::new(Kind::Invalid, format!("override lists too many owners: the maximum is {HOLDS_MAX}")));
-    }
-    // Ignore overrides until all replicas have been upgraded. Until then, holds have no owners, and older replicas would omit
-    // `overrides` from their audit records.
-    if !api.node().with_kitchen(Kitchen::rules).records_hold_owners() {
-        return Ok(asked);
     }
     // The kitchen requires a reason for an override. Text that consists only of invisible characters must not count as a reason.
     if !overrides.is_empty() && !asked.reason.contains(char::is_alphanumeric) {

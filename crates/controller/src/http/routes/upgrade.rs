@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::State;
 
 use brigade_api::kitchen::upgrade::{Restarts, RestartsBody, TurnBody, UpgradeView};
-use brigade_kitchen::{Act, AuditContext, Kitchen};
+use brigade_kitchen::{Act, AuditContext};
 
 use crate::http::answer::Answer;
 use crate::http::extract::Json;
@@ -52,7 +52,7 @@ pub async fn set_restarts(
     requester: Requester,
     Json(RestartsBody { restarts, .. }): Json<RestartsBody>,
 ) -> Result<Answer<UpgradeView>, Problem> {
-    let upkeep = find_recording_upkeep(&api)?;
+    let upkeep = find_upkeep(&api)?;
     if restarts == Restarts::WhenClosed && api.node().with_kitchen(|kitchen| kitchen.hours().is_none()) {
         return Err(Problem::new(Kind::Invalid, "this kitchen is never closed: set its opening hours first"));
     }
@@ -82,7 +82,7 @@ pub async fn take_turn(
     requester: Requester,
     Json(TurnBody { node, .. }): Json<TurnBody>,
 ) -> Result<Answer<UpgradeView>, Problem> {
-    let upkeep = find_recording_upkeep(&api)?;
+    let upkeep = find_upkeep(&api)?;
     if !api.node().is_member(node) {
         return Err(Problem::new(Kind::Invalid, format!("node {node} is not a member: see /v1/cluster")));
     }
@@ -115,13 +115,6 @@ pub async fn finish(State(api): State<Api>, requester: Requester) -> Result<Answ
 
 fn find_upkeep(api: &Api) -> Result<Arc<Upkeep>, Obstacle> {
     api.0.upkeep.clone().ok_or_else(|| Obstacle("this replica is not part of a whole node".to_owned()))
-}
-
-fn find_recording_upkeep(api: &Api) -> Result<Arc<Upkeep>, Problem> {
-    if !api.node().with_kitchen(Kitchen::rules).shares_settings() {
-        return Err(Problem::new(Kind::RulesTooOld, "turns need rules version 10: finish the present upgrade first"));
-    }
-    Ok(find_upkeep(api)?)
 }
 
 /// Records a change as a transfer of leadership, like maintenance, so that the older release can decode the record.

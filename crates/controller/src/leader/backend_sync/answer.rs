@@ -12,7 +12,7 @@ use brigade_kitchen::text::escape_controls;
 use brigade_kitchen::{AssignedOrder, AuditContext, BackendAnswer, Command, Epoch, Kitchen, Millis, OrderId, Reply};
 use brigade_protocol::Id;
 use brigade_protocol::exchange::{Configuration, ExchangeAnswer, Held};
-use brigade_protocol::guests::OrderHandover;
+use brigade_protocol::guests::{OrderAllergy, OrderHandover};
 use brigade_protocol::recall::RECEIPT_BYTES_MAX;
 use brigade_replica::RaftNode;
 
@@ -83,11 +83,6 @@ pub(crate) async fn follow_answer(
     }
     node.with_kitchen(|kitchen| check(kitchen, &answer))?;
     let mut plan = node.with_kitchen(|kitchen| plan(kitchen, &answer, change_limits.margin_ms));
-    if node.with_kitchen(|kitchen| kitchen.rules().keeps_handovers()) {
-        for order in &mut plan.orders {
-            order.handover = OrderHandover::find(answer.handovers.as_deref(), &super::request::id(&order.id));
-        }
-    }
     if !plan.configuration.is_empty() && !change_limits.accept_configuration {
         let why = "this kitchen does not accept it: set accept_configuration in [backend] on its nodes to allow it"
             .to_owned();
@@ -171,26 +166,22 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
     let orders: Vec<AssignedOrder> = assigned
         .filter_map(|a| {
             let (id, items, note) = (order_id(&a.order)?, a.items.clone(), a.note.clone());
-            let allergy = super::changes::find_allergy(kitchen, &answer.allergies, &a.order, a.assignment);
-            // The order must not be made without its allergy. The backend takes it back.
-            if !allergy.is_empty() && !kitchen.rules().knows_allergies() {
-                return None;
-            }
             Some(AssignedOrder {
-                allergy,
-                handover: Default::default(),
+                allergy: OrderAllergy::find(&answer.allergies, &a.order, a.assignment),
+                handover: OrderHandover::find(answer.handovers.as_deref(), &a.order),
                 id,
                 assignment: a.assignment,
                 items,
                 note,
                 priority: a.priority,
                 promise_ms: a.promise_ms,
-                // If some replicas have not been upgraded yet, accept the order but drop its ticket details.
-                ticket: if supports_changes(kitchen) { a.ticket.clone() } else { Default::default() },
+                ticket: a.ticket.clone(),
                 ready_wall: a.ready_wall,
                 is_restored: a.is_restored && kitchen.rules().settles_doubts(),
-                late_ms: a.late_ms.filter(|_| kitchen.rules().asks_about_overdue_orders()).unwrap_or(0),
-                receipt: Some(a.receipt.clone()).filter(|receipt| can_keep(receipt, kitchen)).unwrap_or_default(),
+                late_ms: a.late_ms.unwrap_or(0),
+                receipt: Some(a.receipt.clone())
+                    .filter(|receipt| receipt.len() <= RECEIPT_BYTES_MAX)
+                    .unwrap_or_default(),
             })
         })
         .collect();
@@ -210,14 +201,6 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
         follow: follow(kitchen, answer, margin_ms, configuration, !orders.is_empty()),
         orders,
     }
-}
-
-fn can_keep(receipt: &str, kitchen: &Kitchen) -> bool {
-    kitchen.rules().keeps_receipts() && receipt.len() <= RECEIPT_BYTES_MAX
-}
-
-fn supports_changes(kitchen: &Kitchen) -> bool {
-    kitchen.rules().changes_orders()
 }
 
 /// Builds the update for the lease, acknowledgements, revocations and cancellations. Returns None if nothing would change, so that polling

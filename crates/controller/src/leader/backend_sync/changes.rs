@@ -3,8 +3,6 @@
 use brigade_kitchen::feed::News;
 use brigade_kitchen::ticket::are_same_items;
 use brigade_kitchen::{Command, Edit, Kitchen, Order, OrderChange, OrderId, Timing};
-use brigade_protocol::Id;
-use brigade_protocol::allergens::Allergy;
 use brigade_protocol::exchange::ItemChange;
 use brigade_protocol::guests::OrderAllergy;
 
@@ -12,35 +10,19 @@ use super::answer::order_id;
 
 /// Returns None if the request has been answered, or is not for this kitchen.
 pub(super) fn plan_change(kitchen: &Kitchen, change: &ItemChange, allergies: &[OrderAllergy]) -> Option<Command> {
-    let rules = kitchen.rules();
-    let id = order_id(&change.order).filter(|id| rules.changes_orders() && is_unanswered(kitchen, id, change))?;
+    let id = order_id(&change.order).filter(|id| is_unanswered(kitchen, id, change))?;
     let revision = find_revision(kitchen.order(&id), change);
     let ItemChange { order, assignment, number, items, previous, details } = change.clone();
-    let details = details.filter(|_| rules.edits_orders());
-    if details.is_none() && !rules.knows_allergies() {
-        return Some(Command::ChangeOrder {
-            order: id,
-            change: OrderChange::BackendItems { assignment, number, items, revision },
-        });
-    }
     let mut edit = Edit { items: Some(items), ..Edit::default() };
     if let Some(details) = details {
         edit.time = Some(Timing { ready_wall: details.ready_wall, promise_ms: Some(details.promise_ms) });
         edit.note = Some(details.note);
         edit.ticket = Some(details.ticket);
     }
-    if rules.knows_allergies() {
-        edit.allergy = find_allergy(kitchen, allergies, &order, assignment);
-        // A note must arrive even if staff have just changed the items.
-        edit.items.take_if(|items| previous == std::slice::from_ref(items));
-    }
+    edit.allergy = OrderAllergy::find(allergies, &order, assignment);
+    // A note must arrive even if staff have just changed the items.
+    edit.items.take_if(|items| previous == std::slice::from_ref(items));
     Some(Command::ChangeOrder { order: id, change: OrderChange::BackendEdit { assignment, number, edit, revision } })
-}
-
-/// Returns the parts of an order's allergy that the kitchen's rules know. Without the others, every dish is checked.
-pub(super) fn find_allergy(kitchen: &Kitchen, allergies: &[OrderAllergy], order: &Id, assignment: u64) -> Allergy {
-    let allergy = OrderAllergy::find(allergies, order, assignment);
-    if kitchen.rules().reads_notes() { allergy } else { allergy.without_later_parts() }
 }
 
 /// A READY order is in the archive, so the state machine decides about its request, unless the answer is already on its way.
@@ -49,7 +31,7 @@ fn is_unanswered(kitchen: &Kitchen, id: &OrderId, change: &ItemChange) -> bool {
         |news: &News| matches!(news, News::Items { order, answered, .. } if order == id && *answered >= change.number);
     match kitchen.order(id) {
         Some(order) => order.is_assigned(change.assignment) && order.changes.answered < change.number,
-        None => kitchen.rules().knows_allergies() && !kitchen.feed().any(|outcome| is_answer(&outcome.news)),
+        None => !kitchen.feed().any(|outcome| is_answer(&outcome.news)),
     }
 }
 

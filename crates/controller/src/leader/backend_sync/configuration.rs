@@ -54,9 +54,6 @@ fn list_parts<'a>(
 
 /// Returns the commands that keep the values which the backend is about to replace, and forget those that it no longer manages.
 fn track_originals(kitchen: &Kitchen, replaced: &BTreeSet<Part>, restored: &BTreeSet<Part>) -> Vec<Step> {
-    if !kitchen.rules().keeps_originals() {
-        return Vec::new();
-    }
     let kept: BTreeSet<Part> = kitchen.originals().cloned().collect();
     let new: Vec<Part> = replaced.difference(&kept).cloned().collect();
     let left: Vec<Part> = kept.difference(replaced).filter(|part| !restored.contains(part)).cloned().collect();

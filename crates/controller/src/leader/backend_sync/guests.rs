@@ -14,9 +14,7 @@ const ERASURES_MAX: usize = 20;
 
 pub(super) async fn plan_guest_changes(node: &RaftNode, answer: &ExchangeAnswer) -> Vec<Command> {
     let mut changes = Vec::new();
-    if !node.with_kitchen(|kitchen| kitchen.rules().erases_guests()) {
-        return Vec::new();
-    }
+
     let keep_days = answer.guests_keep_days.unwrap_or(0);
     if node.with_kitchen(|kitchen| kitchen.guest_retention().chain_keep_days) != keep_days {
         changes.push(GuestChange::FollowChain { keep_days });

@@ -58,7 +58,7 @@ pub(crate) fn build_with_guests(kitchen: &Kitchen, now: Millis, what: RequestCon
         KitchenNews::Erased { order, .. } => Some(id(order)),
         _ => None,
     });
-    let allergies = kitchen.rules().knows_allergies().then(|| OrderAllergy::collect(open.chain(changed)));
+    let allergies = Some(OrderAllergy::collect(open.chain(changed)));
     let erased = Some(Vec::from_iter(erased)).filter(|orders| !orders.is_empty());
     ExchangeRequest { allergies, erased, ..request }
 }
@@ -177,7 +177,7 @@ pub fn report(kitchen: &Kitchen) -> Report {
         bottleneck: limit.map(|l| l.bottleneck.as_str().to_owned()),
         quotes: super::quotes::list_quotes(kitchen, &menu),
         stock: crate::offers::describe_stock(kitchen, &menu),
-        menu: if kitchen.rules().has_menu() { menu } else { BTreeMap::new() },
+        menu,
         forecasts: BTreeMap::new(),
         open_incidents: kitchen.incidents().filter(|i| i.answer.is_none()).count() as u64,
         feed_waiting: kitchen.feed().count() as u64,
@@ -221,7 +221,7 @@ fn list_bookings(kitchen: &Kitchen) -> Option<Vec<Booking>> {
     let local = kitchen.scheduled_orders().filter(|order| order.assignment.is_none());
     let bookings =
         local.filter_map(|order| Some(Booking { due_at: order.ready_wall?, pizzas: order.items.len() as u32 }));
-    kitchen.rules().changes_orders().then(|| bookings.collect())
+    Some(bookings.collect())
 }
 
 fn statistics(kitchen: &Kitchen) -> BTreeMap<String, u64> {

@@ -124,8 +124,7 @@ fn find_quickest_heartbeat_ms(kitchen: &Kitchen) -> Option<Millis> {
 /// Returns None if devices should have confirmed a lease, and none has.
 fn conclude(node: &RaftNode, evidence: &Evidence, now: Millis) -> Option<Control> {
     let kitchen = node.kitchen();
-    // Under older rules, the node in charge may be of a release that shares no evidence.
-    if !kitchen.rules().records_standstills() || kitchen.devices().all(|device| device.standing == Standing::Retired) {
+    if kitchen.devices().all(|device| device.standing == Standing::Retired) {
         Some(Control::Unobserved)
     } else if evidence.heartbeat_ms.is_none() {
         Some(Control::DevicesOff)
@@ -142,9 +141,9 @@ async fn record_standstill(node: RaftNode, span: Range<Millis>) {
     let duration_ms = span.end - span.start;
     info!(duration_ms, "The devices had no lease for {duration_ms} ms");
     for _ in 0..RECORD_ATTEMPTS {
-        let (epoch, rules) = node.with_kitchen(|kitchen| (kitchen.epoch(), kitchen.rules()));
+        let epoch = node.with_kitchen(Kitchen::epoch);
         let command = Command::NoteStandstill { ended_ms_ago: boottime_ms().saturating_sub(span.end), duration_ms };
-        if !rules.records_standstills() || node.propose(command, Some(epoch)).await.is_ok() {
+        if node.propose(command, Some(epoch)).await.is_ok() {
             return;
         }
         sleep(Duration::from_secs(1)).await;

@@ -34,7 +34,7 @@ async fn copy_configuration(shared: &Shared) -> Option<()> {
         |k: &Kitchen| k.known_recipes().next().is_some() || (shared.options.menu.is_empty() && k.is_configured());
     let (rules, is_bare) = shared.node.with_kitchen(|k| (k.rules(), !is_complete(k)));
     // An order can arrive as soon as the first recipe is there. The note tells the next leader that the kitchen is still new.
-    if is_bare && rules.records_setup() {
+    if is_bare {
         propose(shared, Command::NoteSetup { is_complete: false }).await?;
     }
     let is_setting_up = shared.node.with_kitchen(|k| k.meta().is_setting_up);
@@ -67,11 +67,11 @@ async fn add_missing_recipes(shared: &Shared, is_wanted: impl Fn(&Recipe) -> boo
 /// raised.
 pub(super) async fn follow_upgrade(shared: &Shared, from: Rules) -> Option<()> {
     let meta = shared.node.with_kitchen(Kitchen::meta);
-    if meta.rules.identifies_clusters() && meta.cluster.id.is_none() {
+    if meta.cluster.id.is_none() {
         propose(shared, Command::IdentifyCluster { id: ClusterId(rand::random()) }).await?;
     }
     let bake_ms_max = shared.options.bake_ms_max;
-    if meta.rules.limits_bakes() && meta.bake_ms_max != Some(bake_ms_max) {
+    if meta.bake_ms_max != Some(bake_ms_max) {
         propose(shared, Command::LimitBakes { bake_ms_max }).await?;
     }
     let zone = shared.options.site.tabulate_zone(meta.wall);
@@ -79,7 +79,7 @@ pub(super) async fn follow_upgrade(shared: &Shared, from: Rules) -> Option<()> {
     let is_known = |kitchen: &Kitchen| {
         kitchen.business_day().map_or(day.zone.name == "UTC" && day.starts_minute == 0, |known| *known == day)
     };
-    if meta.rules.numbers_orders() && !shared.node.with_kitchen(is_known) {
+    if !shared.node.with_kitchen(is_known) {
         propose(shared, Command::SetBusinessDay(day)).await?;
     }
     if shared.node.with_kitchen(|kitchen| kitchen.hours().is_some_and(|hours| hours.zone != zone)) {

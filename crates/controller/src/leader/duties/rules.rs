@@ -33,7 +33,7 @@ pub fn due(
     members: impl IntoIterator<Item = NodeId>,
     heard: &BTreeMap<NodeId, Rules>,
 ) -> Option<Rules> {
-    let known = members.into_iter().map(|node| heard.get(&node).copied().unwrap_or(Rules::FIRST));
+    let known = members.into_iter().map(|node| heard.get(&node).copied().unwrap_or(Rules::OLDEST));
     known.min().filter(|known| *known > current)
 }
 
@@ -47,12 +47,10 @@ pub fn due_at_start(
     due(kitchen.rules(), members.into_iter().filter(|node| !is_founding || heard.contains_key(node)), heard)
 }
 
-/// Returns true if the cluster is new: it has never had an order or a device, or it has just been restored. Its absent members have no
-/// data that an upgrade could lock them out of.
+/// Returns true if the cluster has no ID yet, because it is new or has just been restored. Its absent members have no data that an upgrade
+/// could lock them out of.
 fn is_founding(kitchen: &Kitchen) -> bool {
-    let is_unused = initial_setup::is_new(kitchen) && kitchen.devices().next().is_none();
-    let is_restored = kitchen.rules().identifies_clusters() && kitchen.cluster().id.is_none();
-    (is_unused && kitchen.rules() == Rules::FIRST) || is_restored
+    kitchen.cluster().id.is_none()
 }
 
 /// Gives the members of a new cluster a moment to report their versions, so that one with an older release is not locked out.
@@ -131,21 +129,21 @@ mod tests {
 
     #[test]
     fn upgrade_picks_newest_version_all_members_support() {
-        let heard = BTreeMap::from([(1, Rules(3)), (2, Rules(2)), (3, Rules(4)), (9, Rules(1))]);
-        assert_eq!(due(Rules(1), [1, 2, 3], &heard), Some(Rules(2)), "node 9 is not a member");
-        assert_eq!(due(Rules(2), [1, 2, 3], &heard), None);
-        assert_eq!(due(Rules(2), [1, 3], &heard), Some(Rules(3)));
+        let heard = BTreeMap::from([(1, Rules(13)), (2, Rules(12)), (3, Rules(14)), (9, Rules(11))]);
+        assert_eq!(due(Rules(11), [1, 2, 3], &heard), Some(Rules(12)), "node 9 is not a member");
+        assert_eq!(due(Rules(12), [1, 2, 3], &heard), None);
+        assert_eq!(due(Rules(12), [1, 3], &heard), Some(Rules(13)));
     }
 
     #[test]
     fn new_kitchen_starts_with_newest_version_of_members_that_reported() {
-        let heard = BTreeMap::from([(1, Rules(8)), (2, Rules(7))]);
-        assert_eq!(due_at_start(&Kitchen::default(), [1, 2, 3], &heard), Some(Rules(7)));
+        let heard = BTreeMap::from([(1, Rules(13)), (2, Rules(12))]);
+        assert_eq!(due_at_start(&Kitchen::default(), [1, 2, 3], &heard), Some(Rules(12)));
     }
 
     #[test]
     fn upgrade_waits_for_all_members_to_report() {
-        let heard = BTreeMap::from([(1, Rules(2)), (2, Rules(2))]);
-        assert_eq!(due(Rules(1), [1, 2, 3], &heard), None);
+        let heard = BTreeMap::from([(1, Rules(12)), (2, Rules(12))]);
+        assert_eq!(due(Rules(11), [1, 2, 3], &heard), None);
     }
 }

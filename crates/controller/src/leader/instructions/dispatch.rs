@@ -104,7 +104,7 @@ fn questions_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch, mono: Mil
             questions.push((device.id.clone(), boot, protocol::Op::StateGet));
         } else if let Some(boot) = boot.filter(|_| seen.is_some_and(|report| may_have_other_belt(device, report))) {
             questions.push((device.id.clone(), boot, protocol::Op::FactsGet));
-        } else if let Some(pulse) = pulse.filter(|_| positions::needs_facts(kitchen, memory, device)) {
+        } else if let Some(pulse) = pulse.filter(|_| positions::needs_facts(memory, device)) {
             questions.push((device.id.clone(), pulse.boot, protocol::Op::FactsGet));
         }
     }

@@ -35,8 +35,7 @@ fn find_unreported_devices(shared: &Shared) -> BTreeMap<DeviceId, Millis> {
     let is_asking =
         shared.links.presence.is_claiming() && shared.links.subscribed_at().is_some() && shared.quorum.is_recent();
     let kitchen = shared.node.kitchen();
-    let is_awaited =
-        |id: &DeviceId| is_asking && kitchen.rules().detects_uncontrolled_devices() && kitchen.has_yet_to_report(id);
+    let is_awaited = |id: &DeviceId| is_asking && kitchen.has_yet_to_report(id);
     let memory = shared.memory();
     memory.pulses.iter().filter(|(id, _)| is_awaited(id)).map(|(id, pulse)| (id.clone(), pulse.heard_ms)).collect()
 }

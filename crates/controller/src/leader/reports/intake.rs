@@ -85,15 +85,11 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
     if !state.estop && !memory.pulses.contains_key(device) && report.tasks.iter().any(is_undated) {
         return MessageAction::Nothing;
     }
-    if !kitchen.rules().has_menu() {
-        report.hoppers.clear();
-    }
-    if !kitchen.rules().checks_temperatures() || !kitchen.device(device).is_some_and(|d| d.facts.can(Action::Bake)) {
+
+    if !kitchen.device(device).is_some_and(|d| d.facts.can(Action::Bake)) {
         report.chamber_c = None;
     }
-    if !kitchen.rules().records_photos() {
-        report.tasks.iter_mut().for_each(|task| task.photo = None);
-    }
+
     let recorded = memory.reports.get(device);
     let temperatures = recorded.and_then(|r| r.chamber_c).zip(report.chamber_c);
     let is_steady = temperatures.is_some_and(|(recorded_c, new_c)| !kitchen.is_temperature_news(recorded_c, new_c));
@@ -105,11 +101,11 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
     let known_alive = kitchen.device(device).is_some_and(|d| d.life == Life::Live && d.boot == Some(report.boot));
     let foreign = state.fence.cluster.filter(|id| Some(*id) != kitchen.cluster().id);
     let known_uncontrolled = kitchen.device(device).is_some_and(|d| d.uncontrolled.is_some());
-    if older || (foreign.is_some() && !kitchen.rules().detects_uncontrolled_devices()) {
+    if older {
         return MessageAction::Nothing;
     }
     let is_clear = positions::is_clear_news(kitchen, memory, known, state);
-    let is_unclear = positions::says_not_clear(kitchen, known, state);
+    let is_unclear = positions::says_not_clear(known, state);
     let has_moved = if is_unclear { memory.not_clear.insert(device.clone()) } else { memory.not_clear.remove(device) };
     if same && (known_uncontrolled || (known_alive && foreign.is_none() && !is_clear && !has_moved)) {
         if let Some(recorded) = memory.reports.get_mut(device) {
@@ -121,12 +117,8 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
     if let Some(cluster) = foreign {
         return MessageAction::Record(Command::RecordForeignReport { device: device.clone(), report, cluster });
     }
-    let mut report = if kitchen.rules().uses_reported_times() {
-        with_ages(report, state, memory.pulses.get(device), mono)
-    } else {
-        Report { overdue: Vec::new(), ..report }
-    };
-    if kitchen.rules().tracks_stopped_robots() && known.facts.kind.is_robot() {
+    let mut report = with_ages(report, state, memory.pulses.get(device), mono);
+    if known.facts.kind.is_robot() {
         positions::mark_aborted_transfers(known, &mut report, state, previous.as_ref());
     }
     let device = device.clone();
@@ -169,28 +161,11 @@ fn read_facts(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, facts: 
     if kitchen.device(device).is_some_and(|known| memory.may_retry_facts(known)) {
         memory.refused.remove(device);
     }
-    // Ignore a conveyor oven's facts until all replicas have been upgraded, because older replicas would drop the `conveyor` field.
-    // `dispatch` keeps requesting the facts, so the oven will join after the upgrade.
-    if facts.conveyor.is_some() && !kitchen.rules().accepts_conveyors() {
-        if !std::mem::replace(&mut memory.has_deferred_conveyor, true) {
-            tracing::warn!("Conveyor oven {device} can't be used until all replicas support rules version 5");
-        }
-        return MessageAction::Nothing;
-    }
-    let mut facts = to_facts(facts);
-    if !kitchen.rules().tracks_stopped_robots() {
-        facts = kitchen::Facts { home: None, aborts_transfers: false, ..facts };
-    } else if kitchen.device(device).is_some() || memory.described.len() < crate::leader::memory::DEVICES_MAX {
+    let facts = to_facts(facts);
+    if kitchen.device(device).is_some() || memory.described.len() < crate::leader::memory::DEVICES_MAX {
         memory.described.insert(device.clone());
     }
-    if facts.declares_layout() && !kitchen.rules().plans_paths() {
-        if !std::mem::replace(&mut memory.has_deferred_layout, true) {
-            tracing::warn!(
-                "Device {device} declares a layout, and can't be used until all replicas support rules version 8"
-            );
-        }
-        return MessageAction::Nothing;
-    }
+
     let known = kitchen.device(device).is_some_and(|d| d.facts == facts);
     if known || memory.refused.get(device) == Some(&facts) {
         return MessageAction::Nothing;

@@ -10,7 +10,7 @@ pub(in crate::leader) fn read(
     seen: &protocol::Observation,
 ) -> Option<Observation> {
     let can_inspect = kitchen.device(camera).is_some_and(|device| device.facts.can(Action::Inspect));
-    if !can_inspect || !kitchen.rules().accepts_observations() || seen.verdict == Verdict::Pass {
+    if !can_inspect || seen.verdict == Verdict::Pass {
         return None;
     }
     let (pizza, verdict) = match seen.pizza.as_ref().and_then(|id| id.as_str().parse().ok()) {

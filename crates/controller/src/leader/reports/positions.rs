@@ -17,10 +17,9 @@ pub(super) fn aborts_transfers(facts: &protocol::Facts) -> bool {
     facts.kind.is_robot() && transfers.filter_map(|it| facts.action(it)).any(|it| it.cancel == CancelClass::Always)
 }
 
-/// Returns true if the stored facts may lack a robot's `home`: older rules drop it, and a robot may restart while no node is in charge.
-pub(in crate::leader) fn needs_facts(kitchen: &Kitchen, memory: &Memory, robot: &Device) -> bool {
-    kitchen.rules().tracks_stopped_robots()
-        && robot.facts.kind.is_robot()
+/// Returns true if the stored facts may lack a robot's `home`: a robot may restart while no node is in charge.
+pub(in crate::leader) fn needs_facts(memory: &Memory, robot: &Device) -> bool {
+    robot.facts.kind.is_robot()
         && robot.facts.home.is_none()
         && robot.life == brigade_kitchen::Life::Live
         && !memory.described.contains(&robot.id)
@@ -31,13 +30,11 @@ pub(in crate::leader) fn needs_facts(kitchen: &Kitchen, memory: &Memory, robot: 
 pub(super) fn is_clear_news(kitchen: &Kitchen, memory: &Memory, robot: &Device, state: &State) -> bool {
     let has_transfer = || kitchen.attempts().any(|attempt| attempt.device == robot.id && attempt.touches.len() > 1);
     let was_in_the_way = robot.position != Position::Unstated || memory.not_clear.contains(&robot.id);
-    kitchen.rules().tracks_stopped_robots()
-        && state.is_clear()
-        && (was_in_the_way || kitchen.find_taken_place(&robot.id).is_some() || has_transfer())
+    state.is_clear() && (was_in_the_way || kitchen.find_taken_place(&robot.id).is_some() || has_transfer())
 }
 
-pub(super) fn says_not_clear(kitchen: &Kitchen, robot: &Device, state: &State) -> bool {
-    kitchen.rules().tracks_idle_arms() && robot.facts.kind.is_robot() && state.is_in_the_way()
+pub(super) fn says_not_clear(robot: &Device, state: &State) -> bool {
+    robot.facts.kind.is_robot() && state.is_in_the_way()
 }
 
 /// Gives a start time to each cancelled transfer that may have started, because the report of its start can be lost. `previous` is the

@@ -139,7 +139,7 @@ impl Upkeep {
             Some(answer) => answer,
             // A program that can't reach the others still has its turn, and only another program can end it.
             None if has_restarted && !self.node.list_missing_members().is_empty() => Ok(()),
-            None => Err(Obstacle("no leader answers, or the leader runs a release before 0.6.0".to_owned())),
+            None => Err(Obstacle("no leader answers".to_owned())),
         }
     }
 }

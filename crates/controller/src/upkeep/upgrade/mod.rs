@@ -26,8 +26,6 @@ pub(crate) use turns::{TURN_PATH, TurnRequest};
 const RETURN_MS: Millis = 60_000;
 /// A program that has waited for this long has missed a night.
 const OVERDUE_MS: Millis = 36 * 3_600_000;
-/// The oldest rules version whose protections a reminder names.
-const FIRST_DESCRIBED: u32 = 9;
 
 /// Why a step of an upgrade can't be taken now. The text says what it waits for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -48,7 +46,7 @@ pub(super) struct State {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Report {
-    /// A random number that changes with each start. None for a release before 0.6.0.
+    /// A random number that changes with each start. None until the node has reported.
     process: Option<u64>,
     pub installed: Option<Installed>,
     /// The `rules_max` of each node that has postponed the switch, including former members.
@@ -125,19 +123,18 @@ impl Upkeep {
             ];
             problems.map(|(holds, key)| holds.then(|| Message::new(key).with("node", node)))
         };
-        members.iter().flat_map(list_own).flatten().chain(self.list_reminders()).collect()
+        members.iter().flat_map(list_own).flatten().chain(self.find_reminder()).collect()
     }
 
-    /// Returns one reminder for each rules version that waits on purpose.
-    fn list_reminders(&self) -> impl Iterator<Item = Message> {
+    /// Returns a reminder if the switch to the newest rules waits on purpose.
+    fn find_reminder(&self) -> Option<Message> {
         let is_deliberate = self.node.with_kitchen(is_managed) || !self.upgrade.report.lock().postponed.is_empty();
-        let first = FIRST_DESCRIBED.max(self.node.with_kitchen(Kitchen::rules).0 + 1);
-        (first..=Rules::NEWEST.0).filter(move |_| is_deliberate).map(describe_waiting_rules)
+        (is_deliberate && self.node.with_kitchen(Kitchen::rules) == Rules::OLDEST).then(describe_waiting_rules)
     }
 }
 
-fn describe_waiting_rules(version: u32) -> Message {
-    Message::new(&format!("unfinished.rules_{version}"))
+fn describe_waiting_rules() -> Message {
+    Message::new(&format!("unfinished.rules_{}", Rules::NEWEST))
 }
 
 #[cfg(test)]
@@ -145,9 +142,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_recent_rules_version_names_its_protections() {
-        for reminder in (FIRST_DESCRIBED..=Rules::NEWEST.0).map(describe_waiting_rules) {
-            assert_ne!(reminder.to_english(), reminder.key, "add this text to assets/text");
-        }
+    fn newest_rules_version_names_its_protections() {
+        let reminder = describe_waiting_rules();
+        assert_ne!(reminder.to_english(), reminder.key, "add this text to assets/text");
     }
 }

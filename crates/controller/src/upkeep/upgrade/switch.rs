@@ -95,7 +95,7 @@ impl Upkeep {
         self.remember_postponements(current);
         let Some(to) = self.find_permitted_rules(current) else {
             self.upgrade.report.lock().backup_failure = None;
-            return self.allow_rules(Rules::FIRST);
+            return self.allow_rules(Rules::OLDEST);
         };
         if self.status.borrow().allowed_rules == Some(to) || boottime_ms() < self.upgrade.switch.lock().retry_at {
             return;
@@ -107,7 +107,7 @@ impl Upkeep {
             Ok(path) => {
                 info!("Kept {} for a return to rules version {current}", path.display());
                 self.upgrade.switch.lock().kept_backup = Some(path);
-                self.allow_rules(self.find_permitted_rules(current).unwrap_or(Rules::FIRST));
+                self.allow_rules(self.find_permitted_rules(current).unwrap_or(Rules::OLDEST));
             }
             Err(error) => {
                 warn!(

@@ -43,7 +43,7 @@ pub(crate) fn clear_lanes(kitchen: &mut Kitchen) {
             let Some(content) = state.content else { continue };
             // A pizza on a belt is out of reach until its bake has ended.
             let is_travelling = device.facts.conveyor.is_some() && !state.busy.is_empty();
-            if is_unused(kitchen, state, content)
+            if is_unused(state, content)
                 && !is_travelling
                 && state.blocked.is_none()
                 && is_foreign(kitchen, content, &device.id, *lane)
@@ -63,9 +63,9 @@ pub(crate) fn clear_lanes(kitchen: &mut Kitchen) {
 
 /// Returns true if no attempt is using the lane. Since rules version 3, the bake of a discarded pizza is ignored here, so that a robot
 /// can take that pizza out before the bake has finished.
-fn is_unused(kitchen: &Kitchen, lane: &LaneState, content: Content) -> bool {
+fn is_unused(lane: &LaneState, content: Content) -> bool {
     let is_its_bake = |a: &AttemptId| a.task.job == Job::Bake && content == Content::Pizza(a.task.pizza);
-    lane.busy.is_empty() || (kitchen.rules().removes_discards_from_ovens() && lane.busy.iter().all(is_its_bake))
+    lane.busy.is_empty() || lane.busy.iter().all(is_its_bake)
 }
 
 fn is_foreign(kitchen: &Kitchen, content: Content, device: &DeviceId, lane: Lane) -> bool {
@@ -82,8 +82,7 @@ fn is_foreign(kitchen: &Kitchen, content: Content, device: &DeviceId, lane: Lane
 }
 
 fn clear_lane(kitchen: &mut Kitchen, place: Place, content: Content, may_begin: bool) {
-    let is_station =
-        kitchen.rules().plans_paths() && kitchen.devices.get(&place.device).is_some_and(|d| d.facts.is_station());
+    let is_station = kitchen.devices.get(&place.device).is_some_and(|d| d.facts.is_station());
     // The station has yet to confirm a pick.
     if is_station && kitchen.outbox.contains_op(&place.device, &Op::ClearLane(place.lane)) {
         return;
@@ -100,11 +99,9 @@ fn clear_lane(kitchen: &mut Kitchen, place: Place, content: Content, may_begin: 
         work::request_removal(kitchen, gone, &place);
     }
     let Some(device) = kitchen.devices.get(&place.device) else { return };
-    let is_helpless = !device.facts.can(Action::Discard)
-        && (crate::devices::has_layout(kitchen) || kitchen.rules().counts_usable_devices());
+    let is_helpless = !device.facts.can(Action::Discard);
     let is_stuck = crate::devices::is_stuck_in_lane(kitchen, &place);
-    let is_unfit = device.recovery == Recovery::Clearing && !kitchen.rules().limits_discards();
-    if (is_unfit || is_helpless || is_stuck) && device.facts.kind != DeviceKind::Oven {
+    if (is_helpless || is_stuck) && device.facts.kind != DeviceKind::Oven {
         return ask_unless_homing(kitchen, place);
     }
     if is_stuck {
@@ -112,7 +109,7 @@ fn clear_lane(kitchen: &mut Kitchen, place: Place, content: Content, may_begin: 
     }
     let ms = kitchen.recipes.values().find(|r| r.kind.is_pizza()).map_or(8_000, |r| r.transfer_ms);
     if device.facts.can(Action::Discard) {
-        let is_resting = device.quarantine.is_some() && kitchen.rules().limits_discards();
+        let is_resting = device.quarantine.is_some();
         if may_begin && !is_resting && !crate::devices::is_behind_another(kitchen, &place) {
             let start = work::build_start(kitchen, Job::Discard, vec![place], Params { ms, ..Params::default() });
             work::open_attempt(kitchen, gone, start);

@@ -1,4 +1,4 @@
-//! Counts the discards that have left their pizza where it was, so that no robot repeats one for ever. Since rules version 11.
+//! Counts the discards that have left their pizza where it was, so that no robot repeats one for ever.
 
 use serde::{Deserialize, Serialize};
 
@@ -21,7 +21,7 @@ pub struct DiscardTries {
 
 pub(crate) fn count_discard(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
     let pizza = attempt.id.task.pizza;
-    let is_counted = kitchen.rules().limits_discards() && Purpose::of(attempt.id.task) == Purpose::Discard;
+    let is_counted = Purpose::of(attempt.id.task) == Purpose::Discard;
     let Some(place) = attempt.touches.last().filter(|place| is_counted && kitchen.devices.holds(place, pizza)) else {
         return;
     };

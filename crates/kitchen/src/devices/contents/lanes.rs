@@ -36,11 +36,6 @@ impl Devices {
         self.change_lane(place, |lane| lane.blocked = None);
     }
 
-    /// Records that a robot has taken this pizza out of a lane. Any other content stays.
-    pub(crate) fn note_pizza_gone(&mut self, place: &Place, pizza: PizzaId) {
-        self.change_lane(place, |lane| lane.content.take_if(|content| *content == Content::Pizza(pizza)));
-    }
-
     /// Records that a person has emptied a lane, and unblocks it.
     pub(crate) fn note_lane_cleared(&mut self, place: &Place) {
         self.change_lane(place, |lane| {

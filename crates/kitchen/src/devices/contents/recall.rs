@@ -1,4 +1,4 @@
-//! Recognises the kitchen's own pizzas on a device that can't name them, such as one that has restarted. Since rules version 11.
+//! Recognises the kitchen's own pizzas on a device that can't name them, such as one that has restarted.
 //!
 //! A sensor only says that a lane is occupied. If the kitchen's record has a pizza there, or on its way there, the object is that pizza,
 //! and robots can throw it away (`clearing`). Only a discarded pizza gets its name back, so a guess can never reach a guest.
@@ -9,7 +9,7 @@ use crate::{
 
 /// Notes the pizza that each lane of a restarted device may hold. Call this before the first report replaces the lanes' contents.
 pub(in crate::devices) fn recall_pizzas(kitchen: &mut Kitchen, id: &DeviceId) {
-    for place in list_places(kitchen, id).into_iter().filter(|_| kitchen.rules().recalls_pizzas()).collect::<Vec<_>>() {
+    for place in list_places(kitchen, id) {
         let pizza = find_recorded_pizza(kitchen, &place);
         kitchen.devices.change_lane(&place, |lane| lane.recalled = pizza.or(lane.recalled));
     }
@@ -34,8 +34,7 @@ fn find_recorded_pizza(kitchen: &Kitchen, place: &Place) -> Option<PizzaId> {
 pub(crate) fn recall_loaded_pizza(kitchen: &mut Kitchen, load: &Attempt, outcome: &Outcome) {
     let pizza = load.id.task.pizza;
     let may_have_arrived = matches!(outcome, Outcome::Succeeded(_) | Outcome::Vanished(_));
-    if kitchen.rules().recalls_pizzas()
-        && load.id.task.job == Job::Load
+    if load.id.task.job == Job::Load
         && may_have_arrived
         && !kitchen.pizzas.contains(&pizza)
         && !kitchen.devices.holds(&load.touches[1], pizza)

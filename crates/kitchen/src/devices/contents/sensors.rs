@@ -1,4 +1,4 @@
-//! Gives a lane's sensor time to confirm a motion. Since rules version 9.
+//! Gives a lane's sensor time to confirm a motion.
 //!
 //! A sensor may be debounced or polled slowly, and an oven's report may be older than the robot's. While a lane is unsettled, its reading
 //! must not lead to a question, a remake or a failure. The lane gets new work only once the device itself reports it as free.
@@ -83,7 +83,7 @@ pub(crate) fn expect_readings(kitchen: &mut Kitchen, attempt: &Attempt, outcome:
     let is_guess = kitchen.devices.lane(attempt.lane()).is_some_and(|lane| lane.recalled.is_some());
     let is_in_gripper = kitchen.devices.holds(attempt.lane(), id) && !is_guess;
     let seems_empty = |place| kitchen.devices.lane(place).is_some_and(|lane| lane.content.is_none());
-    let is_in_doubt = attempt.touches.iter().all(seems_empty) && kitchen.rules().doubts_empty_grippers();
+    let is_in_doubt = attempt.touches.iter().all(seems_empty);
     let expected: &[Option<PizzaId>] = match (job, outcome) {
         (Job::Bake | Job::InspectPrep | Job::InspectBake | Job::InspectFinish, _) | (_, Outcome::NotStarted(_)) => {
             return;
@@ -105,7 +105,7 @@ pub(crate) fn expect_readings(kitchen: &mut Kitchen, attempt: &Attempt, outcome:
 
 /// Starts the settling time of a lane into which `pizza` was put, or which was emptied.
 pub(crate) fn expect_reading(kitchen: &mut Kitchen, place: &Place, pizza: Option<PizzaId>) {
-    if kitchen.rules().awaits_sensors() && kitchen.devices.lane(place).is_some() {
+    if kitchen.devices.lane(place).is_some() {
         forget_expectation(kitchen, place);
         let until = kitchen.now() + SETTLE_MS;
         let expectation =

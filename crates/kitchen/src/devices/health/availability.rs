@@ -1,4 +1,4 @@
-//! Answers one question for the whole kitchen: can this device do its part without a person? Since rules version 9.
+//! Answers one question for the whole kitchen: can this device do its part without a person?
 //!
 //! The scheduler, the reservations, the capacity, the status, the quotes and the headline must all ask here. If any of them used
 //! `Device::is_up` instead, it would rely on a robot that waits for a person, and pizzas would burn.
@@ -10,9 +10,6 @@ use crate::{Action, AttemptState, Condition, Content, Device, DeviceId, Kitchen,
 
 /// Returns true if new pizzas may depend on the device.
 pub(crate) fn is_available(kitchen: &Kitchen, device: &Device) -> bool {
-    if !kitchen.rules().counts_usable_devices() {
-        return device.is_up();
-    }
     can_take_pizza(kitchen, device)
         && device.cleaning_phase() == Phase::InUse
         && !super::suspicion::awaits_person(kitchen, device)
@@ -60,8 +57,9 @@ fn refuses_tasks(kitchen: &Kitchen, device: &Device) -> bool {
 
 /// Returns the number of the device's lanes that need a person.
 pub(crate) fn count_unusable_lanes(kitchen: &Kitchen, device: &Device) -> u32 {
-    let lanes = device.lanes.iter().filter(|_| kitchen.rules().counts_usable_devices());
-    lanes
+    device
+        .lanes
+        .iter()
         .filter(|(lane, state)| {
             !is_lane_usable(kitchen, device, **lane, state) || has_stopped_robot(kitchen, device, **lane)
         })

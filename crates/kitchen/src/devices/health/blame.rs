@@ -8,7 +8,7 @@ use crate::{Attempt, Kitchen};
 
 /// Withdraws the device's latest failure, and the quarantine that came with it, if this attempt had succeeded before.
 pub(crate) fn withdraw_blame(kitchen: &mut Kitchen, attempt: &Attempt) {
-    let times = attempt.times.filter(|times| kitchen.rules().withdraws_blame() && !times.is_estimated);
+    let times = attempt.times.filter(|times| !times.is_estimated);
     let Some(ended_at) = times.and_then(|times| times.ended_at) else { return };
     let id = &attempt.device;
     let latest = kitchen.devices.get(id).and_then(|device| device.failures.last());

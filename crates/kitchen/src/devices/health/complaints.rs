@@ -1,4 +1,4 @@
-//! Keeps a device's own words about a failure, so that an alarm can quote them. Since rules version 10.
+//! Keeps a device's own words about a failure, so that an alarm can quote them.
 
 use crate::work::Purpose;
 use crate::{DeviceId, Kitchen, TaskReport, TaskState};
@@ -10,7 +10,6 @@ const COMPLAINT_CHARS_MAX: usize = 80;
 pub(crate) fn note_complaint(kitchen: &mut Kitchen, id: &DeviceId, task: &TaskReport) {
     let is_recovery = matches!(Purpose::of(task.attempt.task), Purpose::Home | Purpose::Discard);
     let complaint: String = match task.state {
-        _ if !kitchen.rules().keeps_complaints() => return,
         TaskState::Failed => {
             task.detail.chars().map(|it| if it.is_control() { ' ' } else { it }).take(COMPLAINT_CHARS_MAX).collect()
         }

@@ -1,5 +1,4 @@
-//! Handles devices that send heartbeats but ignore this cluster. These devices are treated as lost and reported in a single incident. Since
-//! rules version 5.
+//! Handles devices that send heartbeats but ignore this cluster. These devices are treated as lost and reported in a single incident.
 //!
 //! Tasks reported by uncontrolled devices must never be merged into the state. They may belong to another cluster, which uses the same IDs
 //! for different pizzas.
@@ -73,9 +72,6 @@ pub(in crate::devices) fn record_control(
     report: &Report,
     cluster: Option<ClusterId>,
 ) -> bool {
-    if !kitchen.rules().detects_uncontrolled_devices() {
-        return false;
-    }
     let cause = if cluster.is_some() || report.fence > kitchen.epoch() || kitchen.cluster().has_yielded {
         Some(Uncontrolled::Foreign { cluster, incarnation: report.fence.incarnation() })
     } else {

@@ -184,10 +184,10 @@ fn discard_baking_pizzas(kitchen: &mut Kitchen, id: &DeviceId) {
 }
 
 /// Returns true if a device is alive but has not yet reported to the node that is now in charge. Its reports to the previous node may
-/// be stale. Since rules version 3.
+/// be stale.
 pub(crate) fn has_yet_to_report(kitchen: &Kitchen, id: &DeviceId) -> bool {
     let is_awaited = |d: &Device| d.fence < kitchen.epoch() && matches!(d.life, Life::Live | Life::Suspect);
-    kitchen.rules().awaits_reports_after_takeover() && kitchen.devices.get(id).is_some_and(is_awaited)
+    kitchen.devices.get(id).is_some_and(is_awaited)
 }
 
 /// Marks a pizza's location as unknown and raises an incident. If the incident times out, the pizza is remade.

@@ -1,4 +1,4 @@
-//! Keeps new pizzas away from a robot that seems to be failing. Since rules version 9.
+//! Keeps new pizzas away from a robot that seems to be failing.
 //!
 //! The kitchen needs up to a minute to be sure that a robot hangs, and a self-test does not prove that a robot can unload. Every pizza that
 //! is loaded in the meantime may burn. A doubtful robot still counts as available, and still unloads the pizzas that are in the ovens.
@@ -33,8 +33,8 @@ impl Unproven {
 /// Notes that a device has failed or refused a task.
 pub(super) fn doubt_robot(kitchen: &mut Kitchen, id: &DeviceId) {
     let is_unloader = kitchen.devices.get(id).is_some_and(|robot| robot.facts.can(Action::Unload));
-    let has_begun = kitchen.rules().ends_probations() && kitchen.unproven.contains(id);
-    if kitchen.rules().doubts_robots() && is_unloader && !has_begun {
+    let has_begun = kitchen.unproven.contains(id);
+    if is_unloader && !has_begun {
         kitchen.unproven.rows.insert(id.clone(), kitchen.now());
     }
 }
@@ -47,8 +47,7 @@ pub(crate) fn is_doubtful(kitchen: &Kitchen, robot: &Device, loading: Option<Piz
             && pizza.exit.as_ref().is_some_and(|exit| exit.device == robot.id)
             && Some(pizza.id) != loading
     };
-    kitchen.rules().doubts_robots()
-        && robot.facts.can(Action::Unload)
+    robot.facts.can(Action::Unload)
         && (robot.life == Life::Suspect
             || kitchen.obstructions.find_place(&robot.id).is_some()
             // A person's pace varies too much for a slow task to mean anything.
@@ -61,21 +60,15 @@ pub(crate) fn is_doubtful(kitchen: &Kitchen, robot: &Device, loading: Option<Piz
 
 /// Returns true if a robot on probation must first take this pizza out, which tests it without risking another.
 fn is_left_to_robots(kitchen: &Kitchen, slot: &Place) -> bool {
-    !kitchen.rules().ends_probations()
-        || !(kitchen.removals.is_asked(slot)
-            || schedule::is_off_limits(kitchen, slot)
-            || schedule::access::stays_at_exit(kitchen, slot))
+    !(kitchen.removals.is_asked(slot)
+        || schedule::is_off_limits(kitchen, slot)
+        || schedule::access::stays_at_exit(kitchen, slot))
 }
 
 /// Returns true if a robot on probation has left a pizza in an oven or let one fall off a belt, and a person has been asked about it.
 /// Another trial would only fill the next oven, or drop the next pizza.
 pub(super) fn awaits_person(kitchen: &Kitchen, robot: &Device) -> bool {
-    if kitchen.rules().ends_probations() {
-        return find_bench_end(kitchen, robot).is_some();
-    }
-    kitchen.unproven.contains(&robot.id)
-        && (list_removals(kitchen, robot).any(|slot| kitchen.removals.is_asked(slot))
-            || list_falls(kitchen, robot).next().is_some())
+    find_bench_end(kitchen, robot).is_some()
 }
 
 /// Returns the future time at which a benched robot gets its next trial. Only the losses of its own probation count against it.
@@ -91,7 +84,7 @@ fn find_bench_end(kitchen: &Kitchen, robot: &Device) -> Option<Millis> {
 /// Sets a timer for the next trial of each benched robot.
 pub(crate) fn time_probations(kitchen: &mut Kitchen) {
     let robots = kitchen.unproven.keys().filter_map(|id| kitchen.devices.get(id));
-    let ends = robots.filter(|_| kitchen.rules().ends_probations()).filter_map(|robot| find_bench_end(kitchen, robot));
+    let ends = robots.filter_map(|robot| find_bench_end(kitchen, robot));
     if let Some(at) = ends.min() {
         schedule::replan_in(kitchen, at - kitchen.now());
     }

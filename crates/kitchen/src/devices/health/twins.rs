@@ -26,9 +26,9 @@ pub(in crate::devices) fn handle_earlier_boot_report(kitchen: &mut Kitchen, id: 
     Reply::Done
 }
 
-/// Closes the question about a device whose twin has fallen silent, and ends its quarantine. Since rules version 11.
+/// Closes the question about a device whose twin has fallen silent, and ends its quarantine.
 pub(crate) fn review_twins(kitchen: &mut Kitchen) {
-    let Some(since) = kitchen.in_charge().map(|it| it.since).filter(|_| kitchen.rules().forgets_silent_twins()) else {
+    let Some(since) = kitchen.in_charge().map(|it| it.since) else {
         return;
     };
     let find_end = |incident: &Incident| {

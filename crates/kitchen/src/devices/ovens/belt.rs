@@ -1,4 +1,4 @@
-//! Tracks the pizzas on conveyor ovens. Since rules version 5.
+//! Tracks the pizzas on conveyor ovens.
 //!
 //! On a conveyor, a lane is not a fixed position: it identifies one pizza as it moves along the belt. The lanes of a row share one entry and
 //! one exit. At the exit, a robot takes whichever pizza is within reach. To avoid mixing up pizzas, the kitchen assumes that each pizza reaches
@@ -111,9 +111,7 @@ pub(crate) fn report_fallen_pizzas(kitchen: &mut Kitchen) {
     for slot in emptied {
         kitchen.devices.set_ride(&slot, None);
         let now = kitchen.now();
-        if kitchen.rules().ends_probations()
-            && let Some(oven) = kitchen.devices.get_mut(&slot.device)
-        {
+        if let Some(oven) = kitchen.devices.get_mut(&slot.device) {
             oven.last_fall_at = now;
         }
         people::raise_once(kitchen, Question::PizzaFell { device: slot.device });

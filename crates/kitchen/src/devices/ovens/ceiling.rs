@@ -43,11 +43,11 @@ pub enum Misfit {
     Conveyor { oven: DeviceId, belt: Conveyor },
     /// The bake is longer than any oven allows.
     TooLong { bake_ms: Millis, longest_ms: Millis },
-    /// Ovens are hot, but none is within the recipe's range. This delays orders, but never refuses them. Since rules version 8.
+    /// Ovens are hot, but none is within the recipe's range. This delays orders, but never refuses them.
     Temperature { min_c: i32, max_c: i32 },
-    /// No oven lists the recipe's program. Since rules version 8.
+    /// No oven lists the recipe's program.
     Program { program: String },
-    /// No suitable oven is on a complete path. Since rules version 8.
+    /// No suitable oven is on a complete path.
     NoPath(Gap),
 }
 
@@ -86,7 +86,7 @@ pub(crate) fn may_bake(kitchen: &Kitchen, oven: &Device, recipe: &Recipe) -> boo
 
 /// Returns true if the oven could bake this recipe at the right temperature.
 fn fits(kitchen: &Kitchen, oven: &Device, recipe: &Recipe) -> bool {
-    !kitchen.rules().limits_bakes() || (oven.suits(recipe) && above_ceiling(kitchen, recipe).is_none())
+    oven.suits(recipe) && above_ceiling(kitchen, recipe).is_none()
 }
 
 /// Returns the first recipe field that exceeds the bake time ceiling. The ceiling also applies to `window_ms`, because the oven stays hot
@@ -107,7 +107,7 @@ pub(crate) fn check_bake(kitchen: &Kitchen, recipe: &Recipe) -> Result<(), Denia
 /// Returns the reason why no oven of this kitchen can bake a recipe, at any temperature. Until the first oven has announced itself, only
 /// the ceiling applies.
 pub(crate) fn find_misfit(kitchen: &Kitchen, recipe: &Recipe) -> Option<Misfit> {
-    if !kitchen.rules().limits_bakes() || !recipe.kind.is_pizza() {
+    if !recipe.kind.is_pizza() {
         return None;
     }
     if let Some(misfit) = above_ceiling(kitchen, recipe) {

@@ -1,4 +1,4 @@
-//! Tracks the program of each oven that has several. Since rules version 8.
+//! Tracks the program of each oven that has several.
 //!
 //! An oven without a changeover takes its program from each bake. Any other oven is told to change, and gets no pizza until the changeover
 //! has ended. When in doubt, the kitchen forgets the program, and selects it again.

@@ -1,5 +1,5 @@
 //! Keeps pizzas out of cold ovens, and fails a bake at the wrong temperature. `thermometer` handles an oven that stops
-//! reporting its temperature. Since rules version 8.
+//! reporting its temperature.
 
 use crate::devices::health::discipline;
 use crate::dish::{BAKE_C_MAX, BAKE_C_MIN};
@@ -26,7 +26,7 @@ impl Recipe {
 
 /// Returns the failure code for a bake that its oven reports as finished, but at the wrong temperature.
 pub(crate) fn find_temperature_fault(kitchen: &Kitchen, task: &TaskReport) -> Option<&'static str> {
-    let is_bake = task.attempt.task.job == Job::Bake && kitchen.rules().checks_temperatures();
+    let is_bake = task.attempt.task.job == Job::Bake;
     let temp_dc = task.temp_dc.filter(|_| is_bake)?;
     let recipe = kitchen.pizzas.get(&task.attempt.task.pizza).and_then(|pizza| kitchen.recipes.get(&pizza.recipe));
     let range = recipe.and_then(|recipe| recipe.bake_temp_c).unwrap_or_default();
@@ -43,9 +43,9 @@ pub(crate) fn is_in_cold_oven(kitchen: &Kitchen, id: PizzaId) -> bool {
     celsius.is_some_and(|celsius| celsius < range.min.min(BAKE_C_MIN))
 }
 
-/// Returns the last temperature of the chamber in which a bake ran, in tenths of a degree Celsius. Since rules version 9.
+/// Returns the last temperature of the chamber in which a bake ran, in tenths of a degree Celsius.
 pub(crate) fn find_chamber_dc(kitchen: &Kitchen, attempt: &crate::Attempt) -> Option<i32> {
-    let is_bake = attempt.id.task.job == Job::Bake && kitchen.rules().records_chamber_temperatures();
+    let is_bake = attempt.id.task.job == Job::Bake;
     kitchen.devices.get(&attempt.device).filter(|_| is_bake)?.chamber_c?.checked_mul(10)
 }
 

@@ -54,14 +54,14 @@ pub(crate) fn note_recipe(kitchen: &mut Kitchen, new: &Recipe) {
         let is_other = |id| old.state_option_allergens(id) != new.state_option_allergens(id);
         old.kind != new.kind || old.state_allergens() != new.state_allergens() || new.options.keys().any(is_other)
     };
-    if kitchen.rules().knows_allergies() && kitchen.recipes.get(&new.id).is_some_and(differs) {
+    if kitchen.recipes.get(&new.id).is_some_and(differs) {
         kitchen.scratch.allergies.recipes.insert(new.id.clone());
     }
 }
 
 /// Notes the allergens that an item of an open order has just gained.
 pub(in crate::orders) fn note_contents(kitchen: &mut Kitchen, id: &OrderId, recipe: &RecipeId, added: Allergens) {
-    if let Some(order) = kitchen.orders.get(id).filter(|_| kitchen.rules().knows_allergies()) {
+    if let Some(order) = kitchen.orders.get(id) {
         note_addition(&mut kitchen.scratch.allergies.added, order, recipe, added);
     }
 }

@@ -28,10 +28,10 @@ fn check_items(
     let mut is_refused = false;
     for ((item, made), avoided) in items.iter().zip(allergy.list_avoided(items.iter().map(|(item, _)| item))) {
         let mut conflicts = kitchen.list_item_conflicts(&Allergy::new(avoided), item, made.clone().unwrap_or_default());
-        conflicts.retain(|conflict| !kitchen.is_accepted(allergy, conflict));
+        conflicts.retain(|conflict| !allergy.has_accepted(conflict));
         let is_covered = |conflict| consent.is_some_and(|shown| covers(shown, conflict));
         is_refused |= made.is_none() && !conflicts.iter().all(is_covered);
-        named.extend(conflicts.into_iter().filter(|_| made.is_none() || kitchen.rules().doubts_unstated()));
+        named.extend(conflicts);
     }
     if is_refused { Err(refuse_conflicts(named, false)) } else { Ok(()) }
 }
@@ -83,7 +83,7 @@ pub(in crate::orders) fn record_consent(
 ) -> bool {
     let waiting = counter::copy_waiting(kitchen, id, archive);
     let undecided = waiting.iter().flat_map(|waiting| list_undecided(kitchen, waiting));
-    let max = if shown.is_empty() && kitchen.rules().doubts_unstated() { NAMED_MAX } else { usize::MAX };
+    let max = if shown.is_empty() { NAMED_MAX } else { usize::MAX };
     let conflicts: BTreeSet<_> = undecided.filter(|conflict| covers(shown, conflict)).take(max).collect();
     !conflicts.is_empty() && accept_conflicts(kitchen, id, conflicts, word, archive)
 }

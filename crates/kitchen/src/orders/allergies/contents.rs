@@ -8,7 +8,7 @@ use crate::allergens::{AllergenDetails, Allergy, Conflict, Statement};
 use crate::dish::Allergens;
 use crate::item::{Choice, Part, Quantity};
 use crate::orders::counter::sides::Side;
-use crate::{ArchivedOrder, Item, Kitchen, Order, OrderStatus, Pizza, Recipe, legacy};
+use crate::{ArchivedOrder, Item, Kitchen, Order, OrderStatus, Pizza};
 
 /// The parts of a pizza's or a side's `Statement` that are not in its list of allergens.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -70,20 +70,17 @@ impl Kitchen {
         for choice in item.options.iter().filter(|choice| choice.is_added() && !recipe.options.contains_key(&choice.id))
         {
             // The dish no longer offers this topping, so only other dishes can have its corrections.
-            let others = self.recipes().filter(|_| self.rules().corrects_every_copy());
-            others.filter_map(|other| other.state_option_allergens(&choice.id)).for_each(|own| made.merge(&own));
+            self.recipes()
+                .filter_map(|other| other.state_option_allergens(&choice.id))
+                .for_each(|own| made.merge(&own));
             made = made.with_free_of(&Allergens::new());
         }
         made
     }
 
     /// Like `extend_statement`, but for the fields of a pizza or a side. Use the default for an item that has not been started.
-    pub(in crate::orders) fn extend_allergens(&self, item: &Item, mut made: Stored) -> Stored {
-        if self.rules().knows_allergies() {
-            return split_statement(self.extend_statement(item, join_statement(made)));
-        }
-        made.0.extend(self.recipes.get(&item.recipe).into_iter().flat_map(|recipe| recipe.list_allergens(item)));
-        made
+    pub(in crate::orders) fn extend_allergens(&self, item: &Item, made: Stored) -> Stored {
+        split_statement(self.extend_statement(item, join_statement(made)))
     }
 
     pub(in crate::orders) fn extend_pizza(&self, pizza: &mut Pizza) {
@@ -98,7 +95,7 @@ impl Kitchen {
 
     /// Adds the allergens of the present recipes to a READY order. Its row lacks them if the order is too old for the list in `counter`.
     pub fn update_allergens(&self, closed: &mut ArchivedOrder) {
-        if closed.order.status == OrderStatus::Ready && self.rules().knows_allergies() {
+        if closed.order.status == OrderStatus::Ready {
             self.add_present_allergens(closed);
         }
     }
@@ -111,28 +108,7 @@ impl Kitchen {
 
     /// Returns the conflicts of one item, including the accepted ones. `made` has the allergens with which it was made.
     pub fn list_item_conflicts(&self, allergy: &Allergy, item: &Item, made: Statement) -> Vec<Conflict> {
-        self.compare_statement(allergy, item, self.extend_statement(item, made), self.recipes.get(&item.recipe))
-    }
-
-    /// `dish` is None for the statement about a topping by itself.
-    pub(super) fn compare_statement(
-        &self,
-        allergy: &Allergy,
-        item: &Item,
-        own: Statement,
-        dish: Option<&Recipe>,
-    ) -> Vec<Conflict> {
-        match self.rules().doubts_unstated() {
-            true => allergy.list_conflicts(item, &own),
-            false => legacy::allergies::list_conflicts(allergy, item, own, dish),
-        }
-    }
-
-    pub(super) fn is_accepted(&self, allergy: &Allergy, conflict: &Conflict) -> bool {
-        match self.rules().doubts_unstated() {
-            true => allergy.has_accepted(conflict),
-            false => legacy::allergies::has_accepted(allergy, conflict),
-        }
+        allergy.list_conflicts(item, &self.extend_statement(item, made))
     }
 
     /// Compares each item of an order with its guest's allergy, in the order of `Order::list_items`.
@@ -145,10 +121,10 @@ impl Kitchen {
         let judge = |((item, made), avoided): ((&Item, Option<Statement>), Allergens)| {
             let allergy = Allergy::new(avoided);
             let present = self.extend_statement(item, made.clone().unwrap_or_default());
-            let compare = |_| self.compare_statement(&allergy, item, present.clone(), self.recipes.get(&item.recipe));
+            let compare = |_| allergy.list_conflicts(item, &present);
             let conflicts = made.as_ref().map(compare).unwrap_or_default();
             let mut statement = made.unwrap_or_else(|| present.clone());
-            statement.unknown = if self.rules().doubts_unstated() { present.unknown } else { Allergens::new() };
+            statement.unknown = present.unknown;
             JudgedItem { statement, avoided: allergy.avoid, conflicts }
         };
         items.iter().zip(made).zip(order.allergy.list_avoided(&items)).map(judge).collect()
@@ -176,7 +152,7 @@ impl Kitchen {
             for (id, _) in recipe.options.iter().filter(|(_, option)| option.quantity_max > 0) {
                 item.options = vec![Choice { id: id.clone(), quantity: Quantity::default(), part: Part::Whole }];
                 let own = recipe.state_option_allergens(id).unwrap_or_default();
-                conflicts.extend(self.compare_statement(allergy, &item, own, None));
+                conflicts.extend(allergy.list_conflicts(&item, &own));
             }
         }
         conflicts

@@ -1,4 +1,4 @@
-//! A guest's allergy. No order leaves the kitchen with a conflict, unless staff have accepted it. Since rules version 10.
+//! A guest's allergy. No order leaves the kitchen with a conflict, unless staff have accepted it.
 //!
 //! Conflicts are computed, never stored with the order. They are among its doubts (`orders::doubts`).
 
@@ -6,6 +6,7 @@ mod additions;
 mod consent;
 mod contents;
 mod notes;
+mod previous_reading;
 mod questions;
 mod served;
 
@@ -25,7 +26,7 @@ use super::counter;
 use crate::allergens::{Allergy, Conflict};
 use crate::message::Denial;
 use crate::order::RemakeRequest;
-use crate::{Archive, ArchivedOrder, Event, Kitchen, Order, OrderId, Pizza, RecipeId, Refusal, legacy};
+use crate::{Archive, ArchivedOrder, Event, Kitchen, Order, OrderId, Pizza, RecipeId, Refusal};
 
 /// Maximum number of conflicts in a refusal or a question, so that its row stays small. A later question names the others.
 const NAMED_MAX: usize = 50;
@@ -59,7 +60,7 @@ impl Kitchen {
         pizzas: impl IntoIterator<Item = &'a Pizza>,
     ) -> BTreeSet<Conflict> {
         let mut conflicts = self.list_conflicts(order, pizzas);
-        conflicts.retain(|conflict| !self.is_accepted(&order.allergy, conflict));
+        conflicts.retain(|conflict| !order.allergy.has_accepted(conflict));
         conflicts
     }
 }
@@ -75,10 +76,9 @@ pub(super) fn refuse_conflicts(conflicts: BTreeSet<Conflict>, is_hand_out: bool)
 /// Adds allergens and decisions to an order that has not been handed out. Returns true if any was new.
 pub(crate) fn add_allergy(kitchen: &mut Kitchen, id: &OrderId, allergy: &Allergy, archive: &dyn Archive) -> bool {
     let mut pizzas = None;
-    let merge = if kitchen.rules().doubts_unstated() { Allergy::merge } else { legacy::allergies::merge };
     if !allergy.is_empty() {
         counter::update_order(kitchen, id, archive, |order| {
-            pizzas = merge(&mut order.allergy, allergy).then_some(order.items.len());
+            pizzas = order.allergy.merge(allergy).then_some(order.items.len());
             order.allergy.align(&order.list_items());
         });
     }

@@ -1,4 +1,4 @@
-//! Finds the notes that may be about an allergy, and asks staff to read them at once. Since rules version 11.
+//! Finds the notes that may be about an allergy, and asks staff to read them at once.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use crate::message::Ending;
 use crate::order::RemakeRequest;
 use crate::orders::counter::{self, holding};
 use crate::orders::intake::changes;
-use crate::{Archive, ArchivedOrder, Incident, Item, Kitchen, Order, OrderId, Question, legacy, people};
+use crate::{Archive, ArchivedOrder, Incident, Item, Kitchen, Order, OrderId, Question, people};
 
 /// Maximum number of texts in a question, so that its row stays small. A later question has the others.
 const TEXTS_MAX: usize = 3;
@@ -23,7 +23,7 @@ impl Order {
 /// Adds what a note and the notes of `items` say about an allergy.
 pub(in crate::orders) fn read_notes(kitchen: &Kitchen, allergy: &mut Allergy, note: &str, items: &[Item]) {
     if !kitchen.rules().settles_doubts() {
-        return legacy::notes::read_notes(allergy, note, items);
+        return super::previous_reading::read_notes(allergy, note, items);
     }
     allergy.read_notes(note, items);
     // "No nuts" may be a taste, so nothing is recorded. But staff must know before a dish with nuts is cooked.
@@ -52,9 +52,6 @@ fn update_allergy(kitchen: &Kitchen, order: &Order) -> Allergy {
 }
 
 pub(crate) fn follow_notes(kitchen: &mut Kitchen, id: &OrderId, archive: &dyn Archive) {
-    if !kitchen.rules().reads_notes() {
-        return;
-    }
     let allergy = match kitchen.orders.get(id) {
         Some(order) => Some(update_allergy(kitchen, order)),
         None => counter::find_ready(kitchen, id, archive)

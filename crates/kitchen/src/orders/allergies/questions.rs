@@ -51,7 +51,7 @@ fn find_question<'k>(kitchen: &'k Kitchen, id: &OrderId) -> Option<(u64, &'k BTr
 
 /// Returns the items that have a conflict without a decision, each with its position and the allergy of its guest.
 fn list_conflicting(kitchen: &Kitchen, ArchivedOrder { order, pizzas }: &ArchivedOrder) -> BTreeMap<usize, Allergy> {
-    let is_open = |conflict: &Conflict| !kitchen.is_accepted(&order.allergy, conflict);
+    let is_open = |conflict: &Conflict| !order.allergy.has_accepted(conflict);
     let judged = kitchen.judge_items(order, pizzas).into_iter().enumerate();
     judged
         .filter(|(_, own)| own.conflicts.iter().any(is_open))
@@ -62,13 +62,13 @@ fn list_conflicting(kitchen: &Kitchen, ArchivedOrder { order, pizzas }: &Archive
 /// Returns the pizzas whose conflicts a remake would end, each with its item without the conflicting toppings.
 fn plan_remakes(kitchen: &Kitchen, waiting: &ArchivedOrder) -> Vec<(PizzaId, Item)> {
     let order = &waiting.order;
-    let are_accepted = |conflicts: Vec<Conflict>| conflicts.iter().all(|own| kitchen.is_accepted(&order.allergy, own));
+    let are_accepted = |conflicts: Vec<Conflict>| conflicts.iter().all(|own| order.allergy.has_accepted(own));
     let plan = |(at, allergy): (usize, Allergy)| {
         let old = order.items.get(at)?;
         let recipe = kitchen.recipes.get(&old.recipe)?;
         let stays = |choice: &&Choice| {
             let own = recipe.state_option_allergens(&choice.id).filter(|_| choice.is_added()).unwrap_or_default();
-            are_accepted(kitchen.compare_statement(&allergy, old, own, None))
+            are_accepted(allergy.list_conflicts(old, &own))
         };
         let new = Item { options: old.options.iter().filter(stays).cloned().collect(), ..old.clone() };
         are_accepted(kitchen.list_item_conflicts(&allergy, &new, Statement::default()))

@@ -1,4 +1,4 @@
-//! Raises an alarm if a guest has received a dish that has since gained an allergen which they avoid. Since rules version 11.
+//! Raises an alarm if a guest has received a dish that has since gained an allergen which they avoid.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Erases what a closed order says about its guest, on request or after the retention. Since rules version 11.
+//! Erases what a closed order says about its guest, on request or after the retention.
 //!
 //! The order keeps its dishes, times and prices. Its food-safety records never had the guest's data.
 

@@ -1,5 +1,4 @@
-//! Deletes the oldest orders and food-safety records once the archive exceeds `archive_orders_max` or `food_safety_records_max`. Since
-//! rules version 2.
+//! Deletes the oldest orders and food-safety records once the archive exceeds `archive_orders_max` or `food_safety_records_max`.
 //!
 //! The limits are row counts, not ages. They bound the disk usage and do not depend on a clock, so a clock that jumps can't empty the
 //! archive. Each log entry deletes only a few rows, so lowering a limit does not stall the kitchen.
@@ -19,9 +18,6 @@ const POSTPONED: &[u8] = b"l/";
 
 /// Deletes the oldest orders and records if there are too many, but only a few at a time.
 pub(crate) fn apply_retention_limits(kitchen: &mut Kitchen, archive: &dyn Archive) {
-    if !kitchen.rules().limits_archive() {
-        return;
-    }
     delete_postponed_order(kitchen, archive);
     for _ in 0..DELETED_MAX {
         delete_oldest_order(kitchen, archive);

@@ -1,4 +1,4 @@
-//! Lists the closed orders by status, so that a filtered list reads only the orders that it returns. Since rules version 10.
+//! Lists the closed orders by status, so that a filtered list reads only the orders that it returns.
 //!
 //! The index lacks no order, but may have a row too many, so a reader checks each order's status. The orders from before the upgrade are
 //! added a few at a time.
@@ -42,7 +42,7 @@ pub fn read_number(status: OrderStatus, key: &[u8]) -> Option<u64> {
 impl Kitchen {
     /// Returns true if the index has every closed order.
     pub fn has_status_index(&self) -> bool {
-        self.rules().indexes_statuses() && self.index_backlog.is_empty()
+        self.index_backlog.is_empty()
     }
 }
 
@@ -55,16 +55,14 @@ pub(crate) fn begin_index(kitchen: &mut Kitchen) {
 /// Lists an order under its present status, if that is a closed one.
 pub(in crate::orders) fn move_order(kitchen: &mut Kitchen, order: &Order, from: Option<OrderStatus>) {
     from.into_iter().for_each(|status| remove_order(kitchen, status, order.number));
-    if kitchen.rules().indexes_statuses() && !order.status.is_open() {
+    if !order.status.is_open() {
         let value = Some(order.id.as_str().as_bytes().to_vec());
         kitchen.scratch.archive.push(Row { key: status_key(order.status, order.number), value });
     }
 }
 
 pub(super) fn remove_order(kitchen: &mut Kitchen, status: OrderStatus, number: u64) {
-    if kitchen.rules().indexes_statuses() {
-        kitchen.scratch.archive.push(Row { key: status_key(status, number), value: None });
-    }
+    kitchen.scratch.archive.push(Row { key: status_key(status, number), value: None });
 }
 
 pub(crate) fn index_older_orders(kitchen: &mut Kitchen, archive: &dyn Archive) {

@@ -15,9 +15,6 @@ use crate::{Kitchen, devices, journal, menu, people, work};
 const PACKED_RECENT: usize = 16;
 
 pub(in crate::orders) fn add_pizza(kitchen: &mut Kitchen, mut pizza: Pizza) {
-    if kitchen.rules().plans_with_futures() {
-        pizza.work_ms = 0;
-    }
     fill_pizza(kitchen, &mut pizza);
     kitchen.pizzas.open += u32::from(pizza.is_open());
     let waiting = waiting_of(kitchen, &pizza);
@@ -40,7 +37,7 @@ pub(in crate::orders) fn fill_pizza(kitchen: &Kitchen, pizza: &mut Pizza) {
         pizza.allergens.clear();
         pizza.allergen_remarks = None;
     }
-    pizza.uses = kitchen.recipes.sum_uses(pizza, kitchen.rules());
+    pizza.uses = kitchen.recipes.sum_uses(pizza);
     kitchen.extend_pizza(pizza);
 }
 
@@ -48,7 +45,7 @@ pub(in crate::orders) fn fill_pizza(kitchen: &Kitchen, pizza: &mut Pizza) {
 pub(crate) fn update_contents(kitchen: &mut Kitchen, recipe: &RecipeId) {
     let is_outdated = |pizza: &&Pizza| {
         let (allergens, remarks) = kitchen.extend_allergens(&pizza.item(), Default::default());
-        pizza.uses != kitchen.recipes.sum_uses(pizza, kitchen.rules())
+        pizza.uses != kitchen.recipes.sum_uses(pizza)
             || pizza.allergens != allergens
             || pizza.allergen_remarks != remarks
     };
@@ -133,7 +130,7 @@ pub(crate) fn discard(kitchen: &mut Kitchen, id: PizzaId, reason: DiscardReason,
         kitchen.pizzas.packed -= 1;
         holding::forget_pizza(kitchen, &pizza.order, id, Ending::PizzaDiscarded);
     }
-    if pizza.state != PizzaState::Queued || !kitchen.rules().counts_started_discards() {
+    if pizza.state != PizzaState::Queued {
         kitchen.pizzas.discarded += 1;
     }
     work::record_overtaken(kitchen, &mut pizza);
@@ -171,7 +168,7 @@ fn queue_remake(kitchen: &mut Kitchen, old: &Pizza) -> PizzaId {
     let order = kitchen.orders.get_mut(&old.order).expect("an open pizza's order is in the state");
     let position = order.find_position(id).expect("an open pizza's item is in its order");
     order.pizzas[position] = id;
-    let mut pizza = Pizza::new(id, order, old.item(), old.work_ms, kitchen.clock.now());
+    let mut pizza = Pizza::new(id, order, old.item(), kitchen.clock.now());
     pizza.failed_on = old.failed_on.clone();
     let give_up =
         id.generation >= kitchen.settings().remakes_max || failed_on_two_devices_of_same_kind(kitchen, &pizza);

@@ -1,4 +1,4 @@
-//! Counts an outage of all nodes towards the open orders. Since rules version 8.
+//! Counts an outage of all nodes towards the open orders.
 //!
 //! Kitchen time stands still during such an outage, so its length must come from the wall clock. Entries carry the time on which the
 //! replicas agree, so one wrong clock moves no order. Outside the period after an outage, no jump of any clock moves an order.
@@ -74,7 +74,7 @@ pub(crate) fn begin_counting_outage(kitchen: &mut Kitchen) {
 /// Adds the time that kitchen time has missed to each order from before the last outage. Does nothing unless the wall clock shows more
 /// missed time than has been counted.
 pub(crate) fn count_outage(kitchen: &mut Kitchen) {
-    let Some(outage_at) = kitchen.leadership.outage_at().filter(|_| kitchen.rules().counts_outages()) else {
+    let Some(outage_at) = kitchen.leadership.outage_at() else {
         return;
     };
     let (count, offset_ms) = (kitchen.orders.outage_count, subtract(kitchen.wall(), kitchen.now()));

@@ -1,4 +1,4 @@
-//! Asks a person before starting an order that is long overdue, because its guest has probably left. Since rules version 8.
+//! Asks a person before starting an order that is long overdue, because its guest has probably left.
 //!
 //! The limit `overdue_ms` counts from the promised time. It starts again whenever a pizza of the order is started, so an order that is
 //! late but moving is not interrupted.
@@ -9,7 +9,7 @@ use crate::{DiscardReason, Kitchen, Millis, Order, OrderId, PizzaState, Question
 /// Returns the kitchen time at which the order becomes overdue. Returns None if the kitchen does not ask, or has asked already.
 fn find_overdue_at(kitchen: &Kitchen, order: &Order) -> Option<Millis> {
     let limit_ms = kitchen.settings().overdue_ms;
-    let asks = kitchen.rules().asks_about_overdue_orders() && limit_ms > 0 && order.delay.incident.is_none();
+    let asks = limit_ms > 0 && order.delay.incident.is_none();
     asks.then(|| (order.delay.accepted_late_ms + limit_ms + 1).saturating_add_signed(-order.measure_lateness(0)))
 }
 
@@ -49,6 +49,13 @@ pub(super) fn ask_about_restored_orders(kitchen: &mut Kitchen) {
     }
 }
 
+/// Lets a person decide whether an order is made, unless it is closed or already waits for that decision.
+pub(crate) fn ask_once_about_order(kitchen: &mut Kitchen, id: &OrderId) {
+    if kitchen.orders.get(id).is_some_and(|order| order.delay.incident.is_none()) {
+        ask_about_order(kitchen, id);
+    }
+}
+
 fn ask_about_order(kitchen: &mut Kitchen, id: &OrderId) {
     let incident = people::raise_incident(kitchen, Question::OrderOverdue { order: id.clone() }, None);
     set_incident(kitchen, id, Some(incident));
@@ -75,7 +82,7 @@ pub(crate) fn cook_overdue_order(kitchen: &mut Kitchen, id: &OrderId) {
 /// Starts the limit again for an order that is late.
 pub(in crate::orders) fn note_progress(kitchen: &mut Kitchen, id: &OrderId) {
     let late_ms = kitchen.orders.get(id).map_or(0, |order| order.measure_lateness(kitchen.now()));
-    if late_ms > 0 && kitchen.rules().asks_about_overdue_orders() {
+    if late_ms > 0 {
         kitchen.orders.get_mut(id).expect("it was looked up above").delay.accepted_late_ms = late_ms as Millis;
     }
 }

@@ -37,7 +37,7 @@ pub(crate) fn remake_pizza(
     reject_pizza(kitchen, id, &verdict, archive)
 }
 
-/// Like `remake_pizza`, but the item leaves its order. An order without any item fails. Since rules version 8.
+/// Like `remake_pizza`, but the item leaves its order. An order without any item fails.
 pub(crate) fn write_off_pizza(
     kitchen: &mut Kitchen,
     id: PizzaId,
@@ -65,8 +65,7 @@ impl RemakeRequest {
 
 fn reject_pizza(kitchen: &mut Kitchen, id: PizzaId, verdict: &Verdict, archive: &dyn Archive) -> Result<Reply, Denial> {
     let is_ready = |order: &Order| order.status == OrderStatus::Ready && order.pizzas.contains(&id);
-    if kitchen.rules().reopens_orders()
-        && !kitchen.pizzas.contains(&id)
+    if !kitchen.pizzas.contains(&id)
         && let Some(ready) = find_archived_by_number(archive, id.order).filter(|archived| is_ready(&archived.order))
     {
         reopening::check_reopening(kitchen, &ready)?;

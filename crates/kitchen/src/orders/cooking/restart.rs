@@ -33,7 +33,7 @@ fn restart_order(kitchen: &mut Kitchen, mut order: Order, number: u64, old: &mut
             kitchen.pizzas.packed -= 1;
             crate::orders::counter::holding::forget_pizza(kitchen, &order.id, previous.id, Ending::PizzaDiscarded);
         }
-        let mut new = Pizza::new(id, &order, previous.item(), previous.work_ms, kitchen.now());
+        let mut new = Pizza::new(id, &order, previous.item(), kitchen.now());
         super::lifecycle::fill_pizza(kitchen, &mut new);
         kitchen.pizzas.insert(new, Waiting::ToBegin);
         if previous.state != PizzaState::Queued {

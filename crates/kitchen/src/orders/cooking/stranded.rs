@@ -1,5 +1,4 @@
-//! Reports accepted orders that no oven can bake, for example after a belt was slowed down or `bake_ms_max` was lowered. Since rules
-//! version 8.
+//! Reports accepted orders that no oven can bake, for example after a belt was slowed down or `bake_ms_max` was lowered.
 //!
 //! There is one incident for each recipe. It closes itself once the orders can be baked again, or have ended.
 
@@ -76,9 +75,6 @@ fn find_cause(kitchen: &Kitchen, recipe: &Recipe, has_layout: bool) -> Option<(M
 
 /// Returns the stranded orders by recipe, each with the kitchen time from which they must be reported.
 fn list_stranded(kitchen: &Kitchen) -> Vec<(Stranded, Millis)> {
-    if !kitchen.rules().reports_stranded_orders() {
-        return Vec::new();
-    }
     let has_layout = devices::has_layout(kitchen);
     let find = |recipe: &Recipe| {
         let (cause, report_at) = find_cause(kitchen, recipe, has_layout)?;
@@ -125,7 +121,7 @@ pub(crate) fn give_up_stranded_orders(kitchen: &mut Kitchen, stranded: &Stranded
 
 /// Invariant: every queued pizza has an oven that could bake it, or an incident names its recipe.
 pub(crate) fn stranded_orders_are_reported(k: &Kitchen) -> Result<(), String> {
-    let applies = k.rules().reports_stranded_orders() && k.in_charge().is_some();
+    let applies = k.in_charge().is_some();
     let is_reported = |pizza: &&Pizza| list_reported(k).any(|(_, known)| known.recipe == pizza.recipe);
     let lacks_oven = |pizza: &&Pizza| k.recipes.for_pizza(pizza).is_some_and(|r| devices::check_bake(k, r).is_err());
     let queued = k.pizzas.values().filter(|pizza| applies && pizza.state == PizzaState::Queued);

@@ -1,4 +1,4 @@
-//! Asks staff about packed pizzas that have waited for longer than their recipe's `holding_ms`. Since rules version 8.
+//! Asks staff about packed pizzas that have waited for longer than their recipe's `holding_ms`.
 //!
 //! An order has at most one such incident. It names the pizzas that have passed their limit, and closes once the order has been handed out.
 
@@ -27,10 +27,10 @@ pub(crate) struct Packed {
     pub(in crate::orders) at: Millis,
     pub(in crate::orders) wall: u64,
     pub(in crate::orders) limit_ms: Millis,
-    /// True once staff have been asked. Since rules version 9.
+    /// True once staff have been asked.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub(in crate::orders) is_reported: bool,
-    /// The decision to hand the pizza out anyway. Since rules version 9.
+    /// The decision to hand the pizza out anyway.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(in crate::orders) release: Option<RemakeRequest>,
 }
@@ -109,9 +109,7 @@ pub(crate) fn ask_about_held_pizzas(kitchen: &mut Kitchen) {
     }
     for id in expired {
         let packed = kitchen.holding.rows.remove(&id).expect("it was just listed");
-        if kitchen.rules().records_late_hand_outs() {
-            kitchen.holding.rows.insert(id, Packed { is_reported: true, ..packed.clone() });
-        }
+        kitchen.holding.rows.insert(id, Packed { is_reported: true, ..packed.clone() });
         let Packed { order, subject, .. } = packed;
         match find_incident(kitchen, &order) {
             Some((_, pizzas)) if pizzas.contains(&id) => {}

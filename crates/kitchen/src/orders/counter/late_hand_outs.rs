@@ -1,4 +1,4 @@
-//! Lets a pizza that is past its holding limit leave only by a person's decision, and records that it did. Since rules version 9.
+//! Lets a pizza that is past its holding limit leave only by a person's decision, and records that it did.
 
 use super::holding::{self, Packed};
 use crate::order::RemakeRequest;
@@ -7,7 +7,7 @@ use crate::{Archive, ArchivedOrder, Kitchen, Millis, Order, OrderId, Pizza, Pizz
 
 /// Returns the row of a packed pizza that is past its limit at the kitchen time `now`.
 fn find_expired(kitchen: &Kitchen, order: &Order, pizza: &Pizza, now: Millis) -> Option<Packed> {
-    let is_limited = kitchen.rules().records_late_hand_outs() && pizza.state == PizzaState::Packed;
+    let is_limited = pizza.state == PizzaState::Packed;
     let packed = is_limited.then(|| find_packed(kitchen, order, pizza))??;
     (packed.measure_left_ms(kitchen) <= now.saturating_sub(kitchen.now())).then_some(packed)
 }
@@ -45,9 +45,6 @@ pub(super) fn release_pizzas(
     word: &RemakeRequest,
     archive: &dyn Archive,
 ) {
-    if !kitchen.rules().records_late_hand_outs() {
-        return;
-    }
     let ready = crate::orders::intake::placing::archived_order(archive, id).filter(|_| !kitchen.orders.contains(id));
     let release = |pizza: &PizzaId| {
         let packed = match &ready {

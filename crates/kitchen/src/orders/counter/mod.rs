@@ -1,4 +1,4 @@
-//! Finds and changes the orders that have not been handed out. Since rules version 10.
+//! Finds and changes the orders that have not been handed out.
 //!
 //! A READY order is in the archive, which can't be searched by dish, so the latest of these orders are listed in the state. So are
 //! those that a guest with an allergy has received in the last day.
@@ -36,7 +36,7 @@ pub(crate) struct Listed {
     recipes: BTreeSet<RecipeId>,
     #[serde(default)]
     daily_number: u32,
-    /// Time of the hand-out, in milliseconds since 1970. Since rules version 11.
+    /// Time of the hand-out, in milliseconds since 1970.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     served_wall: Option<u64>,
 }
@@ -79,8 +79,8 @@ impl Order {
 
 pub(super) fn note_status(kitchen: &mut Kitchen, order: &Order) {
     let is_served = order.status == OrderStatus::Collected && !order.allergy.avoid.is_empty();
-    let served_wall = (is_served && kitchen.rules().corrects_every_copy()).then(|| kitchen.wall());
-    if (order.status != OrderStatus::Ready && served_wall.is_none()) || !kitchen.rules().knows_allergies() {
+    let served_wall = is_served.then(|| kitchen.wall());
+    if order.status != OrderStatus::Ready && served_wall.is_none() {
         kitchen.counter.rows.remove(&order.id);
         return;
     }
@@ -104,15 +104,15 @@ pub(super) fn note_status(kitchen: &mut Kitchen, order: &Order) {
 /// Like `archived_order`, but also sees the rows that the present entry has written.
 pub(super) fn find_closed(kitchen: &Kitchen, id: &OrderId, archive: &dyn Archive) -> Option<ArchivedOrder> {
     let key = archive_key(id);
-    match kitchen.scratch.archive.iter().rfind(|row| row.key == key && kitchen.rules().knows_allergies()) {
+    match kitchen.scratch.archive.iter().rfind(|row| row.key == key) {
         Some(row) => Some(decode(row.value.as_ref()?).expect("this entry has encoded it")),
         None => archived_order(archive, id),
     }
 }
 
 pub(super) fn find_ready(kitchen: &Kitchen, id: &OrderId, archive: &dyn Archive) -> Option<ArchivedOrder> {
-    let may_be_ready = kitchen.rules().knows_allergies() && !kitchen.orders.contains(id);
-    may_be_ready.then(|| find_closed(kitchen, id, archive))?.filter(|closed| closed.order.status == OrderStatus::Ready)
+    let is_closed = !kitchen.orders.contains(id);
+    is_closed.then(|| find_closed(kitchen, id, archive))?.filter(|closed| closed.order.status == OrderStatus::Ready)
 }
 
 /// Returns a READY order if the present entry has changed it.

@@ -1,4 +1,4 @@
-//! Queues a label for each packed pizza, until the printer has printed it. Since rules version 11.
+//! Queues a label for each packed pizza, until the printer has printed it.
 //!
 //! A printer can't say which label it has printed last. Each try is therefore recorded first, and a second one prints a marked copy.
 

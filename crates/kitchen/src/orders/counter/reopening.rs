@@ -1,4 +1,4 @@
-//! Opens a READY order again, so that one of its pizzas can be remade or written off. Since rules version 8.
+//! Opens a READY order again, so that one of its pizzas can be remade or written off.
 //!
 //! The order leaves the archive until it is closed again. Statistics count it once, by its first result.
 
@@ -17,7 +17,7 @@ pub struct Recorded {
     pub discarded: usize,
     /// Item number and generation of each packed pizza. A restore changes the rest of a pizza's ID.
     pub packed: Vec<(u16, u16)>,
-    /// The order's part in the figures of a day. Since rules version 10.
+    /// The order's part in the figures of a day.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub counted: Option<crate::journal::Counted>,
 }

@@ -1,4 +1,4 @@
-//! Sides: the items of an order that no device makes, such as drinks. Since rules version 8.
+//! Sides: the items of an order that no device makes, such as drinks.
 //!
 //! A side reserves its ingredients like a pizza. They leave the stock when the order becomes READY.
 
@@ -16,7 +16,6 @@ use crate::{Item, Kitchen, Order, OrderId, Recipe, backend};
 pub struct Side {
     pub item: Item,
     pub allergens: Allergens,
-    /// Since rules version 10.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub allergen_remarks: Option<Box<crate::orders::allergies::AllergenRemarks>>,
     /// The ingredients that are reserved. Empty once they have left the stock.
@@ -82,14 +81,13 @@ impl Orders {
 pub(in crate::orders) fn build_side(kitchen: &Kitchen, item: &Item) -> Option<Side> {
     let recipe = kitchen.recipes.get(&item.recipe).filter(|recipe| !recipe.kind.is_pizza())?;
     let (allergens, allergen_remarks) = kitchen.extend_allergens(item, Default::default());
-    Some(Side { item: item.clone(), allergens, allergen_remarks, uses: recipe.sum_ingredients(item, kitchen.rules()) })
+    Some(Side { item: item.clone(), allergens, allergen_remarks, uses: recipe.sum_ingredients(item) })
 }
 
 /// Updates the sides of open orders after their recipe has changed. No allergen is removed, because staff may have put the side out.
 pub(crate) fn update_sides(kitchen: &mut Kitchen, recipe: &Recipe) {
     let is_affected = |order: &&Order| order.sides.iter().any(|side| side.item.recipe == recipe.id);
     let orders = kitchen.orders.list_with_sides().take(if recipe.kind.is_pizza() { 0 } else { usize::MAX });
-    let rules = kitchen.rules();
     for id in orders.filter(is_affected).map(|order| order.id.clone()).collect::<Vec<_>>() {
         let mut order = kitchen.orders.get(&id).expect("it was just listed").clone();
         for side in order.sides.iter_mut().filter(|side| side.item.recipe == recipe.id) {
@@ -97,7 +95,7 @@ pub(crate) fn update_sides(kitchen: &mut Kitchen, recipe: &Recipe) {
             kitchen.extend_side(side);
             allergies::note_contents(kitchen, &id, &recipe.id, side.state_allergens().list_added(&before));
             if order.reopened.is_none() {
-                side.uses = recipe.sum_ingredients(&side.item, rules);
+                side.uses = recipe.sum_ingredients(&side.item);
             }
         }
         kitchen.orders.insert(order);

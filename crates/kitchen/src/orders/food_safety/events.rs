@@ -58,6 +58,6 @@ fn record_event<const N: usize>(kitchen: &mut Kitchen, known: [(&str, String); N
     ]);
     let fields: Vec<String> =
         COLUMNS[..COLUMNS.len() - 2].iter().map(|name| known.get(name).cloned().unwrap_or_default()).collect();
-    let line = text::seal(&escape_fields(&fields, kitchen.rules()), chain.head());
+    let line = text::seal(&escape_fields(&fields), chain.head());
     append_record(kitchen, KeptRecord { wall, line });
 }

@@ -88,13 +88,12 @@ impl Orders {
 /// Writes a record for each pizza of a closed order. Discarded pizzas come first, in the order in which they were discarded. Pizzas
 /// that were never started are skipped, because no food was produced.
 pub(super) fn record_pizzas(kitchen: &mut Kitchen, ended: &ArchivedOrder) {
-    let format = if kitchen.rules().marks_unknown_times() { FORMAT } else { 1 };
-    for pizza in record::recorded_pizzas(ended, format) {
+    for pizza in record::recorded_pizzas(ended) {
         let incidents: Vec<_> = kitchen.incidents.values().filter(|i| record::is_about(i, pizza.id)).collect();
         let chain = &kitchen.orders.food;
         let wall = kitchen.wall();
         let fields = pizza.fields(chain, wall, &ended.order, &incidents);
-        let line = text::seal(&escape_fields(&fields, kitchen.rules()), chain.head());
+        let line = text::seal(&escape_fields(&fields), chain.head());
         append_record(kitchen, KeptRecord { wall, line });
     }
 }
@@ -113,7 +112,6 @@ fn wall_of(moment: Millis, known: Millis, known_wall: u64) -> u64 {
 }
 
 /// The hash covers the text of a record, so a formula must be escaped now and not in an export.
-fn escape_fields(fields: &[String], rules: crate::Rules) -> Vec<String> {
-    let escape = if rules.escapes_records() { crate::formula::escape_cell } else { str::to_owned };
-    fields.iter().map(|field| escape(field)).collect()
+fn escape_fields(fields: &[String]) -> Vec<String> {
+    fields.iter().map(|field| crate::formula::escape_cell(field)).collect()
 }

@@ -74,11 +74,10 @@ pub(super) struct RecordedPizza<'a> {
     /// Kitchen time by which staff had taken the pizza out, if they have packed it too.
     taken_out_at: Option<Millis>,
     placed: (Millis, u64),
-    format: u32,
 }
 
 /// Returns an order's discarded pizzas, followed by its packed ones. Pizzas that were never started, or have a record already, are omitted.
-pub(super) fn recorded_pizzas(ended: &ArchivedOrder, format: u32) -> Vec<RecordedPizza<'_>> {
+pub(super) fn recorded_pizzas(ended: &ArchivedOrder) -> Vec<RecordedPizza<'_>> {
     let order = &ended.order;
     let placed = (order.placed_at, order.placed_wall);
     let recorded = order.reopened.clone().unwrap_or_default();
@@ -94,7 +93,6 @@ pub(super) fn recorded_pizzas(ended: &ArchivedOrder, format: u32) -> Vec<Recorde
                 judgements: &d.judgements,
                 taken_out_at: None,
                 placed,
-                format,
             })
         });
     let packed = ended.pizzas.iter().filter(|p| p.state == PizzaState::Packed && !recorded.has_packed(p.id)).map(|p| {
@@ -109,7 +107,6 @@ pub(super) fn recorded_pizzas(ended: &ArchivedOrder, format: u32) -> Vec<Recorde
             judgements: &p.judgements,
             taken_out_at: p.left_oven_at.filter(|_| p.was_seen_baked && p.history.iter().all(|a| a.job != Job::Finish)),
             placed,
-            format,
         }
     });
     discarded.chain(packed).collect()
@@ -156,7 +153,7 @@ impl RecordedPizza<'_> {
     /// Returns all fields except the two hashes.
     pub(crate) fn fields(&self, chain: &Chain, wall: u64, order: &Order, incidents: &[&Incident]) -> Vec<String> {
         let mut fields = vec![
-            self.format.to_string(),
+            FORMAT.to_string(),
             (chain.records + 1).to_string(),
             rfc3339(wall),
             chain.kitchen.clone(),
@@ -217,7 +214,7 @@ impl RecordedPizza<'_> {
     /// Returns true if the end time of an attempt is known. It is unknown if the end was reported late and without a measured
     /// time, or if the pizza was discarded while the attempt was running.
     fn knows_end(&self, past: &PastAttempt) -> bool {
-        self.format < 2 || !(past.is_estimated || past.outcome == OVERTAKEN)
+        !(past.is_estimated || past.outcome == OVERTAKEN)
     }
 
     fn start(&self, past: &PastAttempt) -> String {

@@ -1,5 +1,4 @@
-//! Handles changes to an accepted order: replacing its items, cancelling one pizza, or reverting it from COLLECTED to READY. Since rules
-//! version 6.
+//! Handles changes to an accepted order: replacing its items, cancelling one pizza, or reverting it from COLLECTED to READY.
 //!
 //! An item keeps its number for the life of the order, and numbers are never reused. A pizza ID therefore always refers to the same dish.
 
@@ -20,7 +19,7 @@ use crate::rows::encode;
 use crate::ticket::{OrderDetails, are_same_items};
 use crate::{
     Archive, Custody, DiscardReason, Event, Item, Kitchen, Millis, Order, OrderId, OrderStatus, Pizza, PizzaId,
-    Question, Recipe, Refusal, Reply, Row, Source, menu, people,
+    Question, Refusal, Reply, Row, Source, menu, people,
 };
 
 /// Time limit for reverting a COLLECTED order to READY.
@@ -38,9 +37,9 @@ pub enum OrderChange {
     /// Replaces the list of items at the main backend's request, and reports the result. `number` increases with each request. If
     /// `revision` is given, it must equal the result of `Order::count_edits`.
     BackendItems { assignment: u64, number: u64, items: Vec<Item>, revision: Option<u64> },
-    /// Edits an order. Its time and its labels are fixed once it has started. Since rules version 8.
+    /// Edits an order. Its time and its labels are fixed once it has started.
     Edit(Edit),
-    /// Like `BackendItems`, but for an edit. Since rules version 8.
+    /// Like `BackendItems`, but for an edit.
     BackendEdit { assignment: u64, number: u64, edit: Edit, revision: Option<u64> },
     /// Removes one item, even if its pizza has been started or remade.
     CancelPizza { pizza: PizzaId },
@@ -59,13 +58,13 @@ pub struct Changes {
     pub removed: BTreeMap<u16, Item>,
     /// Sequence number of the last backend request that the kitchen has answered.
     pub answered: u64,
-    /// The order's original note, labels and time. None if they have never changed. Since rules version 8.
+    /// The order's original note, labels and time. None if they have never changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub placed_details: Option<Box<OrderDetails>>,
-    /// Number of sides that have been removed. Since rules version 8.
+    /// Number of sides that have been removed.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub removed_sides: u64,
-    /// True if the note of a backend's order was last edited in the kitchen. Since rules version 11.
+    /// True if the note of a backend's order was last edited in the kitchen.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub is_note_local: bool,
 }
@@ -139,7 +138,7 @@ fn edit_for_backend(
     };
     // The guest has the allergy, and has written their words, even if the rest of the edit is refused.
     let mut allergy = edit.allergy.clone();
-    if result.is_err() && kitchen.rules().reads_notes() {
+    if result.is_err() {
         let items = edit.items.as_deref().unwrap_or_default();
         allergies::read_notes(kitchen, &mut allergy, edit.note.as_deref().unwrap_or_default(), items);
         if kitchen.rules().settles_doubts() {
@@ -172,7 +171,7 @@ pub(in crate::orders) fn report_items(kitchen: &mut Kitchen, order: &Order, refu
     if let Some(assignment) = order.assignment.map(|a| a.number) {
         let (status, items, answered) = (order.status, order.list_items(), order.changes.answered);
         let refusal = refusal.map(|denial| kitchen.store_text(Message::Refusal(denial.clone())));
-        let details = kitchen.rules().edits_orders().then(|| Box::new(order.describe_details(kitchen.now())));
+        let details = Some(Box::new(order.describe_details(kitchen.now())));
         let news = News::Items {
             order: order.id.clone(),
             assignment,
@@ -277,12 +276,7 @@ fn cancel_pizza(kitchen: &mut Kitchen, order: &Order, pizza: PizzaId, archive: &
 
 /// Discards the pizzas in `removed`, and changes the order as `rewrite_items` does.
 pub(super) fn edit_items(kitchen: &mut Kitchen, id: &OrderId, wanted: &[Item], removed: &[PizzaId], added: Vec<Item>) {
-    let unstarted = removed.iter().filter(|pizza| !kitchen.pizzas.has_started(**pizza)).count();
     removed.iter().for_each(|pizza| lifecycle::discard(kitchen, *pizza, DiscardReason::Cancelled, false));
-    // Under older rules, `discard` also counts the pizzas that were never started.
-    if !kitchen.rules().counts_started_discards() {
-        kitchen.pizzas.discarded -= unstarted as u64;
-    }
     rewrite_items(kitchen, id, wanted, removed, added);
 }
 
@@ -326,8 +320,7 @@ fn add_item(kitchen: &mut Kitchen, id: &OrderId, item: Item) {
     let id = PizzaId { order: order.number, item: number, generation: 0 };
     order.pizzas.push(id);
     order.items.push(item.clone());
-    let work_ms = kitchen.recipes.get(&item.recipe).map_or(0, Recipe::work_ms);
-    let pizza = Pizza::new(id, order, item, work_ms, kitchen.clock.now());
+    let pizza = Pizza::new(id, order, item, kitchen.clock.now());
     lifecycle::add_pizza(kitchen, pizza);
 }
 

@@ -1,4 +1,4 @@
-//! Decides when business days begin. With opening hours past midnight, a day ends after closing. Since rules version 10.
+//! Decides when business days begin. With opening hours past midnight, a day ends after closing.
 
 use brigade_types::day_starts::DayStarts;
 
@@ -6,9 +6,6 @@ use crate::Kitchen;
 
 /// Follows a change of the hours or of the configured start. `configured_before` is the start of the days before this version.
 pub(crate) fn review_day_start(kitchen: &mut Kitchen, configured_before: u16) {
-    if !kitchen.rules().keeps_figures() {
-        return;
-    }
     let configured = kitchen.find_configured_start();
     let wanted = kitchen.hours().map_or(configured, |hours| hours.choose_day_start(configured));
     let mut starts = kitchen.day_starts().cloned().unwrap_or_else(|| DayStarts::always_at(configured_before));

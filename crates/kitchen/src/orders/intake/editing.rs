@@ -1,4 +1,4 @@
-//! Edits the time, the note, the labels and the items of an order in one step. Since rules version 8.
+//! Edits the time, the note, the labels and the items of an order in one step.
 //!
 //! Everything is checked before anything changes, so a refused edit leaves the order as it was.
 
@@ -22,10 +22,10 @@ pub struct Edit {
     pub note: Option<String>,
     pub ticket: Option<Ticket>,
     pub time: Option<Timing>,
-    /// Allergens and decisions to add to the guest's allergy. Since rules version 10.
+    /// Allergens and decisions to add to the guest's allergy.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub allergy: crate::allergens::Allergy,
-    /// The caller's decision to accept all conflicts with the allergy. Since rules version 10.
+    /// The caller's decision to accept all conflicts with the allergy.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub consent: Option<crate::order::RemakeRequest>,
     /// If not empty, `consent` covers only these conflicts. This field and the next were added in rules version 11.
@@ -85,11 +85,10 @@ pub(super) fn edit_order(
     if time.is_none() && (note, ticket) == (&order.note, &order.ticket) {
         return changes::replace_items(kitchen, order, items, None);
     }
-    let takes_late_notes = kitchen.rules().knows_allergies();
-    if !(takes_late_notes && time.is_none() && *ticket == order.ticket && order.awaits_hand_out()) {
+    if !(time.is_none() && *ticket == order.ticket && order.awaits_hand_out()) {
         changes::check_open(order)?;
         if order.status != OrderStatus::Accepted {
-            return Err(refuse(order, if takes_late_notes { Hint::TimeFixed } else { Hint::OrderStarted }));
+            return Err(refuse(order, Hint::TimeFixed));
         }
     }
     crate::item::validate_note(note)?;
@@ -98,7 +97,7 @@ pub(super) fn edit_order(
         Some(time) => move_order(kitchen, order, items, time, source)?,
         None => drop(changes::replace_items(kitchen, order, items, None)?),
     }
-    let is_local = source == Source::Local && order.assignment.is_some() && kitchen.rules().reads_notes();
+    let is_local = source == Source::Local && order.assignment.is_some();
     counter::update_order(kitchen, &order.id, archive, |edited| {
         if *note != order.note {
             edited.changes.is_note_local = is_local;

@@ -27,7 +27,7 @@ owns_rows!(EarlyCancellations, (Option<String>, OrderId), EarlyCancellation);
 /// Returns an error unless `new` is a retry of the request that placed the order `known`.
 pub(super) fn check_retry(kitchen: &Kitchen, known: &Order, new: &NewOrder) -> Result<(), Denial> {
     let (order, status) = (known.id.clone(), known.status.as_str().to_owned());
-    if !kitchen.rules().compares_retries_by_field() || known.assignment.is_some() {
+    if known.assignment.is_some() {
         return if known.is_same(new) { Ok(()) } else { Err(Refusal::IdempotencyKeyReused { order }.into()) };
     }
     if known.ended_at.zip(known.ended_wall).is_some_and(|(at, wall)| measure_age(kitchen, at, wall) > RETRY_MS) {
@@ -59,10 +59,10 @@ pub(crate) fn cancel_or_remember(
     reason: &str,
     archive: &dyn Archive,
 ) -> Result<Reply, Denial> {
-    if !kitchen.rules().remembers_early_cancellations() || kitchen.orders.find_known(id, archive).is_some() {
+    if kitchen.orders.find_known(id, archive).is_some() {
         return placing::cancel_order(kitchen, id, reason, archive);
     }
-    let shop = shops::find_shop(kitchen, entry);
+    let shop = shops::find_shop(entry);
     let (at, wall, reason) = (kitchen.now(), kitchen.wall(), reason.chars().take(200).collect());
     kitchen.early_cancellations.rows.insert((shop.clone(), id.clone()), EarlyCancellation { at, wall, reason });
     forget_early_cancellations(kitchen, &shop);

@@ -1,5 +1,4 @@
-//! Handles orders that are scheduled for later. Their pizzas stay out of the queue until the forecast shows that it is time to start. Since
-//! rules version 6.
+//! Handles orders that are scheduled for later. Their pizzas stay out of the queue until the forecast shows that it is time to start.
 //!
 //! The requested time is converted to kitchen time when the order is accepted, so a later jump in the wall clock can't start the order. The
 //! exception is an outage of all nodes. Kitchen time stops during such an outage, so the elapsed time must come from the wall clock (`outage`).
@@ -11,9 +10,7 @@ use super::opening;
 use crate::limit::{Line, SteadyRate, Workload, steady_rate};
 use crate::message::Denial;
 use crate::orders::cooking::lifecycle;
-use crate::{
-    Device, Event, Item, Kitchen, Millis, NewOrder, Order, OrderId, Recipe, Refusal, devices, legacy, schedule,
-};
+use crate::{Device, Event, Item, Kitchen, Millis, NewOrder, Order, OrderId, Recipe, Refusal, devices, schedule};
 
 /// Bounds on the interval between reviews of scheduled orders. Each review needs a log entry.
 const REVIEW_MS_MIN: Millis = 100;
@@ -49,7 +46,7 @@ pub(crate) fn time_assignment(
         booking::validate_time(*ready_wall, wall.min(*ready_wall)).is_ok()
             && wall.saturating_sub(*ready_wall) <= late_ms.saturating_add(DAY_MS)
     };
-    match ready_wall.filter(|_| kitchen.rules().reads_own_clocks()).filter(is_plausible) {
+    match ready_wall.filter(is_plausible) {
         Some(ready_wall) => (ready_wall.saturating_sub(wall), wall.saturating_sub(ready_wall)),
         None => (promise_ms, late_ms),
     }
@@ -132,9 +129,6 @@ fn compute_booking_rate(kitchen: &Kitchen, more: &[Item], line: Line, counts: im
 
 /// Queues the orders that are due to start, and schedules the next review.
 pub(crate) fn review_scheduled_orders(kitchen: &mut Kitchen) {
-    if !kitchen.rules().counts_outages() {
-        legacy::outages::catch_up_with_wall_clock(kitchen);
-    }
     let mut wait_ms = REVIEW_MS_MAX;
     for (end_at, id) in plan_scheduled_orders(kitchen).into_iter().take(REVIEWED_MAX) {
         let until_review_ms = kitchen.orders.get(&id).map_or(0, |order| compute_wait_ms(kitchen, order, end_at));
@@ -188,13 +182,6 @@ fn release_order(kitchen: &mut Kitchen, id: &OrderId, end_at: Millis) {
     kitchen.event(Event::OrderReleased { order: id.clone() });
 }
 
-/// Gives a scheduled order a new due time, in kitchen time.
-pub(crate) fn reschedule_order(kitchen: &mut Kitchen, id: &OrderId, due_at: Millis) {
-    let Some(order) = kitchen.orders.get_mut(id) else { return };
-    order.promised_at = due_at;
-    retime_pizzas(kitchen, id, due_at, true);
-}
-
 pub(super) fn retime_pizzas(kitchen: &mut Kitchen, id: &OrderId, promised_at: Millis, is_scheduled: bool) {
     let Some(order) = kitchen.orders.get_mut(id) else { return };
     order.is_scheduled = is_scheduled;
@@ -207,9 +194,7 @@ pub(super) fn retime_pizzas(kitchen: &mut Kitchen, id: &OrderId, promised_at: Mi
 /// Returns the earliest kitchen time at which this order is handed back to the backend if the kitchen can't cook, or None to keep it. Orders
 /// that are scheduled far ahead are kept, so that switching the robots off for the night does not cause them all to be handed back.
 pub(super) fn find_return_at(kitchen: &Kitchen, order: &Order) -> Option<Millis> {
-    let near_ms =
-        if kitchen.rules().judges_orders_by_due_time() { booking::SOON_MS } else { kitchen.settings().promise_ms };
-    let is_far = order.is_scheduled && order.promised_at > kitchen.now() + near_ms;
+    let is_far = order.is_scheduled && order.promised_at > kitchen.now() + booking::SOON_MS;
     (order.is_returnable() && !is_far).then(|| opening::find_switch_on_limit(kitchen, order).unwrap_or(0))
 }
 

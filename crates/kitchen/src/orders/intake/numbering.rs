@@ -1,4 +1,4 @@
-//! Gives each order a short number, which starts again at 1 with each business day. Since rules version 8.
+//! Gives each order a short number, which starts again at 1 with each business day.
 //!
 //! An order that is still open when a day begins keeps its number, and no other order gets that number on that day. Since rules version
 //! 10, that also holds for an order that waits at the counter.
@@ -44,7 +44,7 @@ pub(crate) struct Calendar {
     pub day: Option<BusinessDay>,
     /// The numbers of the orders that were open when the day began.
     taken: BTreeSet<u32>,
-    /// Replaces the start in `day`. Since rules version 10.
+    /// Replaces the start in `day`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub starts: Option<DayStarts>,
 }
@@ -105,11 +105,8 @@ pub(crate) fn turn_day(kitchen: &mut Kitchen) {
     }
 }
 
-/// Returns the number for a new order, or 0 under an older rules version.
+/// Returns the number for a new order.
 pub(super) fn draw_number(kitchen: &mut Kitchen) -> u32 {
-    if !kitchen.rules().numbers_orders() {
-        return 0;
-    }
     let (wall, numbering) = (kitchen.wall(), &mut kitchen.numbering);
     let DailyCount { day, last } = numbering.count;
     let is_free = |number: &u32| numbering.get(&0).is_none_or(|calendar| !calendar.taken.contains(number));

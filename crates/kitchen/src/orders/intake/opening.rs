@@ -1,4 +1,4 @@
-//! Applies the opening hours to orders. Since rules version 8.
+//! Applies the opening hours to orders.
 //!
 //! The hours decide which orders are accepted. They never stop work: an accepted order is finished after closing, and an order that is due
 //! at the opening is started before it.
@@ -67,8 +67,7 @@ pub(crate) fn check_hours(kitchen: &Kitchen, source: Source, ready_wall: Option<
 
 /// Refuses more work while the kitchen is draining. `due_in_ms` is given for an order for later.
 pub(super) fn check_draining(kitchen: &Kitchen, due_in_ms: Option<Millis>) -> Result<(), Denial> {
-    let is_exempt = kitchen.rules().judges_orders_by_due_time()
-        && due_in_ms.is_some_and(|ms| !needs_working_kitchen(ms, kitchen.is_open_at(kitchen.wall())));
+    let is_exempt = due_in_ms.is_some_and(|ms| !needs_working_kitchen(ms, kitchen.is_open_at(kitchen.wall())));
     if kitchen.orders.is_draining && !is_exempt { Err(Refusal::Draining.into()) } else { Ok(()) }
 }
 

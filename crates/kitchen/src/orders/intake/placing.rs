@@ -1,6 +1,6 @@
 //! Places, cancels and closes orders, and records that they have been collected. Also starts and ends draining.
 
-use super::{identity, later, numbering, opening};
+use super::{identity, later, numbering, opening, shops};
 use crate::assignment::Assignment;
 use crate::command::{NewOrder, PROMISE_MS_MAX, Reply, Source};
 use crate::event::Event;
@@ -15,7 +15,7 @@ use crate::orders::{Orders, allergies, doubts, food_safety};
 use crate::pizza::{DiscardReason, Pizza, PizzaState};
 use crate::refusal::Refusal;
 use crate::rows::{Archive, Row, decode, encode};
-use crate::{Kitchen, PizzaId, journal, menu, people, schedule, work};
+use crate::{Entry, Kitchen, PizzaId, journal, menu, people, schedule, work};
 
 impl Orders {
     pub(in crate::orders) fn find_known(&self, id: &OrderId, archive: &dyn Archive) -> Option<Order> {
@@ -35,6 +35,37 @@ pub(crate) fn place_order(
     }
     admit(kitchen, new, Source::Local)?;
     allergies::check_new_order(kitchen, new)?;
+    accept_order(kitchen, new, placed_by, archive)
+}
+
+/// Accepts an order that `place_order` has refused, and lets a person decide whether it is made. Returns None if no release would have
+/// accepted it, because it is empty, names an unknown dish, or has the ID of another order.
+pub(crate) fn import_order(
+    kitchen: &mut Kitchen,
+    entry: &Entry,
+    new: &NewOrder,
+    archive: &dyn Archive,
+) -> Option<Reply> {
+    let is_on_menu = new.items.iter().all(|item| kitchen.recipe(&item.recipe).is_some());
+    if !is_on_menu
+        || check_item_count(kitchen, &new.items).is_err()
+        || kitchen.orders.find_known(&new.id, archive).is_some()
+    {
+        return None;
+    }
+    // The time limits of `admit` keep later arithmetic from overflowing.
+    let new = NewOrder { promise_ms: new.promise_ms.map(|ms| ms.min(PROMISE_MS_MAX)), ..new.clone() };
+    let reply = accept_order(kitchen, &new, shops::find_order_owner(entry), archive).ok()?;
+    overdue::ask_once_about_order(kitchen, &new.id);
+    Some(reply)
+}
+
+fn accept_order(
+    kitchen: &mut Kitchen,
+    new: &NewOrder,
+    placed_by: Option<String>,
+    archive: &dyn Archive,
+) -> Result<Reply, Denial> {
     add_order(kitchen, new, None, placed_by.clone());
     if let Some(word) = &new.consent {
         allergies::record_consent(kitchen, &new.id, (word, &new.shown_conflicts), archive);
@@ -61,9 +92,8 @@ pub(crate) fn add_order(
     let mut pizzas = Vec::with_capacity(order.items.len());
     for (n, item) in order.items.clone().iter().enumerate() {
         let id = PizzaId { order: order.number, item: n as u16, generation: 0 };
-        let work_ms = kitchen.recipes.get(&item.recipe).map_or(0, crate::Recipe::work_ms);
         order.pizzas.push(id);
-        pizzas.push(Pizza::new(id, &order, item.clone(), work_ms, now));
+        pizzas.push(Pizza::new(id, &order, item.clone(), now));
     }
     let count = pizzas.len() as u32;
     kitchen.event(Event::OrderAccepted { order: order.id.clone(), pizzas: count, source: order.source });
@@ -124,7 +154,7 @@ fn new_order(kitchen: &Kitchen, new: &NewOrder, assignment: Option<Assignment>, 
 
 /// Starts or ends draining. A draining kitchen accepts no new orders.
 pub(crate) fn drain(kitchen: &mut Kitchen, draining: bool) -> Result<Reply, Denial> {
-    if kitchen.orders.is_draining == draining && kitchen.rules().ignores_repeated_drains() {
+    if kitchen.orders.is_draining == draining {
         return Ok(Reply::Unchanged);
     }
     kitchen.orders.is_draining = draining;
@@ -139,7 +169,7 @@ pub(crate) fn admit(kitchen: &Kitchen, new: &NewOrder, source: Source) -> Result
     if new.promise_ms.is_some_and(|ms| ms > PROMISE_MS_MAX) && new.ready_wall.is_none() {
         return Err(Violation::LongPromise { max: PROMISE_MS_MAX }.into());
     }
-    kitchen.rules().validate_note(&new.note)?;
+    crate::item::validate_note(&new.note)?;
     let later_ms = new.ready_wall.map(|_| later::compute_due_in_ms(kitchen, new));
     menu::admit_items(kitchen, &new.items, &[], later_ms.unwrap_or(0))?;
     opening::check_hours(kitchen, source, new.ready_wall, kitchen.wall())?;
@@ -242,7 +272,7 @@ pub(crate) fn collect_order(kitchen: &mut Kitchen, id: &OrderId, archive: &dyn A
     counter::late_hand_outs::record_hand_out(kitchen, &archived);
     archived.order.status = OrderStatus::Collected;
     status_index::move_order(kitchen, &archived.order, Some(OrderStatus::Ready));
-    archived.order.collected = (kitchen.rules().records_collection_times()).then_some((kitchen.now(), kitchen.wall()));
+    archived.order.collected = Some((kitchen.now(), kitchen.wall()));
     kitchen.scratch.archive.push(Row { key: archive_key(id), value: Some(encode(&archived)) });
     archived.order.pizzas.iter().for_each(|pizza| holding::forget_pizza(kitchen, id, *pizza, Ending::OrderClosed));
     announce_order(kitchen, &archived.order);
@@ -290,9 +320,7 @@ pub(in crate::orders) fn end_order(kitchen: &mut Kitchen, id: &OrderId, status: 
     order.ended_at = Some(kitchen.now());
     order.ended_wall = Some(kitchen.wall());
     let mut pizzas: Vec<Pizza> = order.pizzas.iter().filter_map(|p| lifecycle::take_pizza(kitchen, *p)).collect();
-    if kitchen.rules().cancels_attempts_of_closed_orders() {
-        pizzas.iter_mut().for_each(|pizza| record_and_cancel_attempts(kitchen, pizza));
-    }
+    pizzas.iter_mut().for_each(|pizza| record_and_cancel_attempts(kitchen, pizza));
     if status == OrderStatus::Ready {
         order.sides.iter_mut().for_each(|side| kitchen.stock.deduct(&std::mem::take(&mut side.uses)));
     } else {
@@ -375,7 +403,7 @@ pub(in crate::orders) fn announce_order(kitchen: &mut Kitchen, order: &Order) {
 
 /// Reports the order's status to the webhooks, and to the backend if the order came from there.
 fn report_order_status(kitchen: &mut Kitchen, order: &Order) {
-    kitchen.webhooks.queue_deliveries(order, kitchen.wall(), kitchen.rules());
+    kitchen.webhooks.queue_deliveries(order, kitchen.wall());
     let Some(assignment) = order.assignment else { return };
     let (daily_number, is_reopened) = (order.daily_number, order.reopened.is_some() && order.status.is_open());
     let (order, assignment, status, reason) = (order.id.clone(), assignment.number, order.status, order.reason.clone());

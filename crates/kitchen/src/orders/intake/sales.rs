@@ -1,4 +1,4 @@
-//! Keeps the prices at which an order's items were sold. Since rules version 10.
+//! Keeps the prices at which an order's items were sold.
 
 use crate::dish::Price;
 use crate::{Item, Kitchen, Order};
@@ -28,7 +28,7 @@ impl Kitchen {
     /// Returns the prices that an order must keep: those that it has, and the menu's for its other items.
     pub(super) fn list_prices(&self, order: &Order) -> Vec<(Item, Price)> {
         let mut prices: Vec<(Item, Price)> = Vec::new();
-        for item in order.iter_items().filter(|_| self.rules().keeps_figures()) {
+        for item in order.iter_items() {
             if !prices.iter().any(|(sold, _)| sold.is_same_dish(item)) {
                 let without_note = || Item { note: String::new(), ..item.clone() };
                 prices.extend(self.price_sale(order, item).map(|price| (without_note(), price)));

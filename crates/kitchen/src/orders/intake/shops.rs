@@ -12,20 +12,19 @@ impl Order {
 }
 
 /// Returns the owner name for an order that is placed by this log entry.
-pub(crate) fn find_order_owner(kitchen: &Kitchen, entry: &Entry) -> Option<String> {
-    let caller = entry.asked.as_ref().filter(|_| kitchen.rules().records_order_owners());
-    caller.and_then(AuditContext::token_name).map(str::to_owned)
+pub(crate) fn find_order_owner(entry: &Entry) -> Option<String> {
+    entry.asked.as_ref().and_then(AuditContext::token_name).map(str::to_owned)
 }
 
 /// Returns the caller's name if the caller is a shop.
-pub(super) fn find_shop(kitchen: &Kitchen, entry: &Entry) -> Option<String> {
+pub(super) fn find_shop(entry: &Entry) -> Option<String> {
     let is_shop = entry.asked.as_ref().is_some_and(|caller| caller.role == Some(Role::Shop));
-    find_order_owner(kitchen, entry).filter(|_| is_shop)
+    find_order_owner(entry).filter(|_| is_shop)
 }
 
 /// Refuses a shop's command if it concerns another caller's order.
 pub(crate) fn check_shop(kitchen: &Kitchen, entry: &Entry, archive: &dyn Archive) -> Result<(), Denial> {
-    let Some(shop) = find_shop(kitchen, entry) else { return Ok(()) };
+    let Some(shop) = find_shop(entry) else { return Ok(()) };
     let is_foreign = |id| kitchen.orders.find_known(id, archive).is_some_and(|order| !order.belongs_to(&shop));
     match &entry.command {
         Command::PlaceOrder(new) if is_foreign(&new.id) => {

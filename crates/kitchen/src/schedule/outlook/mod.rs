@@ -1,4 +1,4 @@
-//! Starts the loads and preparations chosen by the `planner` crate, and stores the planner's plan. Since rules version 6.
+//! Starts the loads and preparations chosen by the `planner` crate, and stores the planner's plan.
 //!
 //! The plan is part of the replicated state, so a new leader can continue to follow it. The plan is only advisory: it is checked against
 //! the current state before each decision.
@@ -73,7 +73,7 @@ struct PlannedStep {
     /// Number of less urgent pizzas that were started before this one.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     overtaken: i64,
-    /// See `brigade_planner::Step`. Since rules version 8.
+    /// See `brigade_planner::Step`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     avoid: Option<u16>,
 }

@@ -65,7 +65,7 @@ impl Calibration {
 pub(crate) fn sample_quote(kitchen: &mut Kitchen, order: &Order) -> Option<Millis> {
     let now = kitchen.now();
     let is_timeless = order.is_scheduled || order.items.is_empty();
-    if !kitchen.rules().quotes_from_futures() || is_timeless || now < kitchen.outlook.calibration.next_sample_at {
+    if is_timeless || now < kitchen.outlook.calibration.next_sample_at {
         return None;
     }
     kitchen.outlook.calibration.next_sample_at = now + SAMPLING_MS;
@@ -108,7 +108,7 @@ pub(in crate::schedule) fn quote_from_futures(
 pub(crate) fn forecast_order(kitchen: &Kitchen, id: &OrderId) -> Option<Quote> {
     let pizzas =
         || kitchen.orders.get(id).into_iter().flat_map(|order| &order.pizzas).filter_map(|id| kitchen.pizzas.get(id));
-    let first = pizzas().next().filter(|pizza| kitchen.rules().quotes_from_futures() && !pizza.is_scheduled)?;
+    let first = pizzas().next().filter(|pizza| !pizza.is_scheduled)?;
     let mut survey = Survey::new(kitchen, &kitchen.pizzas.ids_in(&[PizzaState::Prepped]));
     let queued: Vec<_> = pizzas().filter(|pizza| pizza.state == PizzaState::Queued).collect();
     let ahead =

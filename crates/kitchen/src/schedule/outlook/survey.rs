@@ -295,7 +295,7 @@ impl<'k> Survey<'k> {
         self.line.orders.push(planner::Order {
             due: rank_order(kitchen, pizza.priority, pizza.promised_at),
             target: super::measure_until(kitchen, target),
-            is_timed: kitchen.rules().plans_timed_orders() && order.is_some_and(|order| order.ready_wall.is_some()),
+            is_timed: order.is_some_and(|order| order.ready_wall.is_some()),
             size: order.map_or(1, |order| order.pizzas.len() as i64),
             work_ms: average_work(recipes),
             packed_at: packed.map(|pizza| super::measure_until(kitchen, pizza.since)).collect(),

@@ -1,4 +1,4 @@
-//! Gets a stopped robot out of the way: sends it home if it can go, and tells staff otherwise. Since rules version 10.
+//! Gets a stopped robot out of the way: sends it home if it can go, and tells staff otherwise.
 //!
 //! A robot must never be sent home while a person is asked to reach in there. New requests of that kind therefore wait for a robot that
 //! is about to leave.
@@ -7,12 +7,11 @@ use serde::{Deserialize, Serialize};
 
 use super::obstructions::{self, Obstruction};
 use super::{positions, stranded_food};
-use crate::device::Recovery;
 use crate::message::Ending;
 use crate::work::{HELD_TOO_LONG, disputes, opening, outcome};
 use crate::{
-    Action, Attempt, AttemptState, Condition, Device, DeviceId, Incident, Kitchen, Life, Millis, Mode, Op, Outcome,
-    Params, Place, Question, TaskId, devices, people, schedule,
+    Attempt, AttemptState, Condition, Device, DeviceId, Kitchen, Life, Millis, Op, Outcome, Params, Place, Question,
+    TaskId, devices, people, schedule,
 };
 
 /// Number of times that a robot is sent home from one stop, if it refuses, restarts or falls silent each time.
@@ -71,8 +70,7 @@ fn find_homing<'k>(kitchen: &'k Kitchen, gripper: &Place) -> Option<&'k Attempt>
 /// Returns true if the robot has had no chance yet to say that it is clear, because it or the kitchen has just started.
 fn may_report_clear(kitchen: &Kitchen, gripper: &Place, obstruction: &Obstruction) -> bool {
     let is_starting = |robot: &Device| robot.starts_up && robot.life != Life::Lost;
-    obstruction.is_restored
-        || (kitchen.rules().tracks_idle_arms() && kitchen.devices.get(&gripper.device).is_some_and(is_starting))
+    obstruction.is_restored || kitchen.devices.get(&gripper.device).is_some_and(is_starting)
 }
 
 pub(in crate::work) fn can_go_home(kitchen: &Kitchen, gripper: &Place, obstruction: &Obstruction) -> bool {
@@ -89,11 +87,7 @@ fn is_ready(kitchen: &Kitchen, robot: &Device) -> bool {
 
 /// Returns true if a person is asked to reach into a station. A request to empty an oven can be withdrawn, unless it has locked the oven.
 fn expects_hands(kitchen: &Kitchen, station: &DeviceId) -> bool {
-    let find_station = match kitchen.rules().homes_in_working_stations() {
-        true => people::find_lockable,
-        false => Incident::find_attended_station,
-    };
-    let mut requests = kitchen.incidents.open().filter(|incident| find_station(incident) == Some(station));
+    let mut requests = kitchen.incidents.open().filter(|incident| people::find_lockable(incident) == Some(station));
     kitchen.locks.contains(station) || requests.any(|it| !matches!(it.question, Question::RemoveFromOven { .. }))
 }
 
@@ -236,19 +230,6 @@ pub(crate) fn awaits_homing(kitchen: &Kitchen, station: &DeviceId) -> bool {
         .iter()
         .filter(|(gripper, it)| gripper.device == *station || it.may_be_in(kitchen, gripper, station));
     here.any(|(gripper, it)| is_leaving(kitchen, gripper, it))
-}
-
-/// Returns true if one of this oven's unloaders supports `home` and is recovering from a restart. Used before rules version 11.
-pub(in crate::work) fn awaits_restart(kitchen: &Kitchen, oven: &DeviceId) -> bool {
-    kitchen.devices.values().any(|robot| {
-        robot.facts.home.is_some()
-            && robot.facts.can_at(Action::Unload, oven)
-            && robot.recovery == Recovery::Clearing
-            && robot.life == Life::Live
-            && matches!(robot.mode, Mode::Startup | Mode::Automatic)
-            && robot.quarantine.is_none()
-            && !schedule::access::stays_immobilized(kitchen, &robot.id)
-    })
 }
 
 /// Keeps a question about a place until the robot in it has left. Returns false if the question must be raised now.

@@ -1,4 +1,4 @@
-//! Records the places in which a robot may have stopped, until there is evidence that it has left. Since rules version 10.
+//! Records the places in which a robot may have stopped, until there is evidence that it has left.
 //!
 //! The end of an attempt proves only that the motion is over. Elapsed time and a reboot must therefore never free a place. `homing` gets
 //! the robot out, and `schedule::access` keeps the others away.
@@ -38,10 +38,10 @@ pub(crate) struct Obstruction {
     /// True if the only reason is that the kitchen has been restored from a backup.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub is_restored: bool,
-    /// True once a person has said that the robot is out, while its sensor said otherwise. Since rules version 11.
+    /// True once a person has said that the robot is out, while its sensor said otherwise.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub is_disputed: bool,
-    /// Kitchen time at which the obstruction ends, once a sensor has closed its question. Since rules version 11.
+    /// Kitchen time at which the obstruction ends, once a sensor has closed its question.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ends_at: Option<Millis>,
 }
@@ -129,7 +129,7 @@ impl Obstructions {
 
 /// Keeps the place of a transfer taken, unless the transfer has succeeded or never started. A person needs no help to step back.
 pub(in crate::work) fn take_place(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
-    let Some(place) = attempt.touches.get(1).filter(|_| kitchen.rules().tracks_stopped_robots()) else { return };
+    let Some(place) = attempt.touches.get(1) else { return };
     let may_be_inside = match outcome {
         Outcome::Succeeded(_) => false,
         // A robot that has forgotten a task can't say how far it got.
@@ -139,7 +139,7 @@ pub(in crate::work) fn take_place(kitchen: &mut Kitchen, attempt: &Attempt, outc
     if !may_be_inside || kitchen.devices.get(&attempt.device).is_some_and(|device| !device.facts.kind.is_robot()) {
         return;
     }
-    let known = kitchen.obstructions.get(attempt.lane()).filter(|_| kitchen.rules().tracks_idle_arms()).cloned();
+    let known = kitchen.obstructions.get(attempt.lane()).cloned();
     let obstruction = Obstruction {
         place: place.clone(),
         side: Side::of(attempt.id.task.job),
@@ -158,7 +158,7 @@ pub(in crate::work) fn take_place(kitchen: &mut Kitchen, attempt: &Attempt, outc
 
 /// Takes the places of a restarted robot's transfers at once. Those stay open while it starts up, which may never end.
 pub(crate) fn take_places_at_startup(kitchen: &mut Kitchen, robot: &DeviceId) {
-    let open = kitchen.attempts.values().filter(|it| it.device == *robot && kitchen.rules().tracks_idle_arms());
+    let open = kitchen.attempts.values().filter(|it| it.device == *robot);
     for attempt in open.cloned().collect::<Vec<_>>() {
         take_place(kitchen, &attempt, &Outcome::Vanished("REBOOTED".to_owned()));
     }
@@ -213,8 +213,7 @@ pub(crate) fn confirm_clear(kitchen: &mut Kitchen, robot: &DeviceId, place: &Pla
             kitchen.devices.set_position(robot, position);
         }
         // The transfer of a robot that stays in STARTUP has no other end.
-        let is_starting =
-            kitchen.rules().tracks_idle_arms() && kitchen.devices.get(robot).is_some_and(|it| it.starts_up);
+        let is_starting = kitchen.devices.get(robot).is_some_and(|it| it.starts_up);
         let open = kitchen.attempts.values().filter(|attempt| is_starting && *attempt.lane() == gripper);
         for id in open.map(|attempt| attempt.id).collect::<Vec<_>>() {
             outcome::end_attempt(kitchen, id, &Outcome::Vanished("OPERATOR".to_owned()));

@@ -57,7 +57,7 @@ pub(super) fn end_when_due(kitchen: &mut Kitchen, gripper: &Place, obstruction: 
     true
 }
 
-/// Records a report in which a robot that stands still says that it is not clear. Since rules version 11.
+/// Records a report in which a robot that stands still says that it is not clear.
 pub(crate) fn record_unclear_report(kitchen: &mut Kitchen, id: &DeviceId, report: &Report) -> Result<Reply, Denial> {
     let before = kitchen.devices.get(id).map(|robot| robot.position);
     let reply = devices::record_report(kitchen, id, report, None)?;

@@ -1,4 +1,4 @@
-//! Looks after a pizza in the gripper of a robot that may have stopped inside an oven. Since rules version 10.
+//! Looks after a pizza in the gripper of a robot that may have stopped inside an oven.
 //!
 //! The slot's sensor does not show such a pizza, but the heat still reaches it, and no camera can see it.
 

@@ -1,15 +1,12 @@
 //! The chapter of the script in which sensors are late, and the cook is away.
 
-use brigade_kitchen::{PizzaState, Rules};
+use brigade_kitchen::PizzaState;
 
 use crate::late_sensors::lag_behind;
 use crate::line::Line;
 use crate::unattended::jam;
 
 pub fn leave_kitchen_alone(line: &mut Line) {
-    if !line.supports(Rules::AVAILABILITY) {
-        return;
-    }
     line.order("sensed", &["plain"]);
     line.until_state(PizzaState::Baking);
     let oven = line.pizza().oven.clone().expect("the pizza is in an oven").device;

@@ -6,9 +6,6 @@ use crate::line::Line;
 use crate::stopped_robots::{await_job, end_running_task, report_clear};
 
 pub fn stop_inside_ovens(line: &mut Line) {
-    if !line.supports(Rules::STOPPED_ROBOTS) {
-        return;
-    }
     line.configure(|settings| settings.one_door_ovens = ["oven2".parse().unwrap()].into());
     line.order("in-the-way", &["plain"; 6]);
     let loader = await_job(line, Job::Load);

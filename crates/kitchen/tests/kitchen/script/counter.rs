@@ -10,9 +10,6 @@ use crate::menu_edits::{save, with_slow_size};
 use crate::sides::cola;
 
 pub fn serve_whole_orders(line: &mut Line) {
-    if !line.supports(Rules::WHOLE_MENUS) {
-        return;
-    }
     let zone = json!({ "name": "Etc/GMT-1", "offsets": [{ "from_wall": 0, "seconds": 3_600 }] });
     line.send_in_tenure(json!({ "set_business_day": { "zone": zone, "starts_minute": 240 } }));
     let part = MenuPart { recipes: vec![cola(), with_slow_size("sized")], removed: Vec::new() };
@@ -32,9 +29,6 @@ pub fn serve_whole_orders(line: &mut Line) {
 }
 
 pub fn clean_devices(line: &mut Line) {
-    if !line.supports(Rules::CLEANING) {
-        return;
-    }
     line.configure(|settings| (settings.robot_cleaning_ms, settings.oven_cleaning_ms) = (40_000, 50_000));
     line.order("messy", &["plain"; 8]);
     line.finish_work();
@@ -43,9 +37,6 @@ pub fn clean_devices(line: &mut Line) {
 }
 
 pub fn remove_allergens(line: &mut Line) {
-    if !line.supports(Rules::REMOVED_ALLERGENS) {
-        return;
-    }
     for (own, topping) in [(&["peanuts"][..], &["soy"][..]), (&[], &[]), (&["peanuts"], &["soy"])] {
         let recipe = crate::allergens::name_removals(line, crate::allergens::declare("satay", own, topping));
         line.request(brigade_kitchen::Command::PutRecipe { recipe });
@@ -55,9 +46,7 @@ pub fn remove_allergens(line: &mut Line) {
 pub fn serve_allergic_guests(line: &mut Line) {
     use crate::allergens::declare;
     use crate::allergies::{answer, collect, edit, find_conflict, place, put, with_sauce};
-    if !line.supports(Rules::ALLERGIES) {
-        return;
-    }
+
     let allergen_details =
         serde_json::from_value(json!({ "contains": { "gluten": ["wheat"] }, "may_contain": { "soy": [] } })).unwrap();
     put(line, Recipe { allergen_details, ..declare("bianca", &["gluten"], &["nuts"]) });
@@ -81,9 +70,7 @@ pub fn serve_allergic_guests(line: &mut Line) {
 pub fn serve_family(line: &mut Line) {
     use crate::allergens::declare;
     use crate::allergies::{answer, collect, edit, place, put, with_sauce};
-    if !line.supports(Rules::STATED_ALLERGENS) {
-        return;
-    }
+
     let allergen_law = serde_json::from_value(json!("us")).unwrap();
     put(line, Recipe { allergen_law, ..declare("special", &["gluten"], &["milk"]) });
     put(line, declare("genovese", &["gluten", "nuts"], &["milk"]));
@@ -111,9 +98,7 @@ pub fn label_and_erase(line: &mut Line) {
     use crate::guests::{change_guests, cook_for_guest};
     use crate::printing::{list_labels, record};
     use brigade_kitchen::orders::printing::{PrintStep, PrinterFault};
-    if !line.supports(Rules::ERASED_GUESTS) {
-        return;
-    }
+
     crate::allergies::put(line, crate::allergens::declare("bianca", &["gluten"], &[]));
     line.configure(|settings| settings.label_printer = "printer".into());
     for id in ["asks", "expires"] {

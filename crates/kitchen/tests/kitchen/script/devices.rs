@@ -59,9 +59,6 @@ pub fn retire_and_adopt(line: &mut Line) {
 }
 
 pub fn bake_on_conveyor(line: &mut Line) {
-    if !line.supports(Rules::CONVEYORS) {
-        return;
-    }
     let belt = Conveyor { travel_ms: 20_000, spacing_ms: 8_000, exit_ms: 8_000 };
     line.install_with("belt", DeviceKind::Oven, |facts| (facts.lanes, facts.conveyor) = (vec![0, 1, 2, 3], Some(belt)));
     ["oven1", "oven2"].into_iter().for_each(|oven| drop(line.direct(oven, Directive::Drain)));
@@ -137,9 +134,6 @@ pub fn observe_defects(line: &mut Line) {
 }
 
 pub fn use_layout(line: &mut Line) {
-    if !line.supports(Rules::LAYOUTS) {
-        return;
-    }
     line.add_recipe_for("mild");
     line.place("toppings", DeviceKind::BeforeOven, 3, "prep discard", json!({ "interval_ms": 3_000 }));
     line.place("arm", DeviceKind::Both, 1, "unload load finish discard", json!({ "reach": ["toppings", "deck"] }));
@@ -153,11 +147,9 @@ pub fn use_layout(line: &mut Line) {
 }
 
 pub fn refer_with_photo(line: &mut Line) {
-    if line.supports(Rules::PHOTOS) {
-        line.device("cam1").photo = Some(crate::photos::take_photo(true));
-        line.device("cam1").faults.verdicts = (1, "UNSURE");
-        line.order("doubtful", &["seen"]);
-        line.finish_work();
-        line.device("cam1").photo = None;
-    }
+    line.device("cam1").photo = Some(crate::photos::take_photo(true));
+    line.device("cam1").faults.verdicts = (1, "UNSURE");
+    line.order("doubtful", &["seen"]);
+    line.finish_work();
+    line.device("cam1").photo = None;
 }

@@ -58,7 +58,7 @@ fn place_invalid_orders(line: &mut Line) {
         json!({ "items": vec!["plain"; 101] }),
         json!({ "items": ["unknown"] }),
         json!({ "promise_ms": 86_400_001 }),
-        json!({ "note": "n".repeat(if line.kitchen().rules().accepts_long_notes() { 3_001 } else { 501 }) }),
+        json!({ "note": "n".repeat(3_001) }),
         json!({ "note": "bell\u{7}" }),
         json!({ "ticket": { "display_number": "1".repeat(17) } }),
         json!({ "ready_wall": 1 }),

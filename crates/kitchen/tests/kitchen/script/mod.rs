@@ -74,7 +74,7 @@ pub fn play_script(rules: Rules) -> Line {
         ("cam1", DeviceKind::Camera, 1),
     ] {
         line.install(id, kind, lanes);
-        line.device(id).measures_times = rules >= Rules::SAFE_FOOD;
+        line.device(id).measures_times = true;
     }
     line.pass(1_000);
     for chapter in CHAPTERS {
@@ -122,15 +122,15 @@ impl Line {
 }
 
 #[test]
-fn script_keeps_invariants_under_every_rules_version() {
-    (1..=Rules::NEWEST.0).for_each(|rules| play_script(Rules(rules)).assert_sound());
+fn script_keeps_invariants_under_both_rules_versions() {
+    [Rules::OLDEST, Rules::NEWEST].into_iter().for_each(|rules| play_script(rules).assert_sound());
 }
 
 #[test]
 #[ignore = "not a test: records the script for a new rules version; see docs/develop/rules-versions.md"]
 fn write_golden_script() {
     let releases = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/golden/releases");
-    for rules in (1..=Rules::NEWEST.0).map(Rules) {
+    for rules in [Rules::OLDEST, Rules::NEWEST] {
         let path = releases.join(format!("{rules}/log-script.gz"));
         // A recorded log never changes.
         let Ok(file) = File::create_new(&path) else { continue };

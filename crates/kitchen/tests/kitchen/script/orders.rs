@@ -1,7 +1,7 @@
 //! Chapters of the script about orders and the menu.
 
 use brigade_kitchen::recipe::KEPT_MIN;
-use brigade_kitchen::{Decision, Gate, PizzaState, Role, Rules};
+use brigade_kitchen::{Decision, Gate, PizzaState, Role};
 use serde_json::{Value, json};
 
 use crate::line::{Line, quick};
@@ -12,14 +12,14 @@ fn place(line: &mut Line, id: &str, mut order: Value) {
 }
 
 pub fn cook_dinner(line: &mut Line) {
-    line.call_as("web", if line.supports(Rules::SAFE_FOOD) { Role::Shop } else { Role::Backend });
+    line.call_as("web", Role::Shop);
     line.order("dinner", &["plain", "seen", "strict", "plain", "seen", "plain"]);
     line.order("dinner", &["plain"]);
     line.order("unknown", &["calzone"]);
     place(line, "..", json!({ "items": ["plain"] }));
     line.order("empty", &[]);
     line.order("regretted", &["plain"]);
-    line.call_as("app", if line.supports(Rules::SAFE_FOOD) { Role::Shop } else { Role::Backend });
+    line.call_as("app", Role::Shop);
     line.cancel("regretted");
     line.call_as("ann", Role::Operator);
     line.cancel("regretted");
@@ -134,14 +134,12 @@ pub fn roll_back(line: &mut Line) {
 }
 
 pub fn follow_backend(line: &mut Line) {
-    if line.supports(Rules::OWN_DUE_TIMES) {
-        // The backend's clock is 59 minutes ahead.
-        let ready_wall = line.kitchen().meta().wall + 3_600_000;
-        line.send_in_tenure(json!({ "take_assignment": {
+    // The backend's clock is 59 minutes ahead.
+    let ready_wall = line.kitchen().meta().wall + 3_600_000;
+    line.send_in_tenure(json!({ "take_assignment": {
             "id": "early", "assignment": 1, "items": ["plain"], "priority": 0, "promise_ms": 60_000, "ready_wall": ready_wall,
         } }));
-        line.cancel("early");
-    }
+    line.cancel("early");
     for id in ["assigned", "revoked", "withdrawn"] {
         line.assign(id, &["plain", "plain"], 1);
     }
@@ -155,9 +153,6 @@ pub fn follow_backend(line: &mut Line) {
 }
 
 pub fn fill_archive(line: &mut Line) {
-    if !line.supports(Rules::RETENTION) {
-        return;
-    }
     line.configure(|settings| (settings.archive_orders_max, settings.food_safety_records_max) = (KEPT_MIN, KEPT_MIN));
     line.send(json!({ "hold_zone": { "zone": "", "held": true, "actor": "ann" } }));
     for id in (0..KEPT_MIN).map(|n| format!("filler-{n}")) {
@@ -177,7 +172,7 @@ pub fn sleep_through_night(line: &mut Line) {
     line.pass(60_000);
     let late = json!({ "id": "late", "assignment": 1, "items": ["plain"], "priority": 0, "promise_ms": 0, "late_ms": 9_000_000, "receipt": "r1" });
     line.send_in_tenure(json!({ "take_assignment": late }));
-    if let Some(incident) = line.questions().pop().filter(|_| line.supports(Rules::OVERDUE_ORDERS)) {
+    if let Some(incident) = line.questions().pop() {
         line.decide(incident.id, Decision::GiveUp);
     }
 }

@@ -27,9 +27,7 @@ pub fn manage_tokens_and_webhooks(line: &mut Line) {
     line.send(json!({ "note_act": { "act": { "join": { "node": 4, "peer": "box4:7300" } }, "refused": null } }));
     line.send(json!({ "note_act": { "act": { "leave": { "node": 2 } }, "refused": "too few voters" } }));
     line.send(json!({ "note_audit_sent": { "upto": 3 } }));
-    if line.supports(Rules::WEBHOOKS) {
-        deliver_webhooks(line);
-    }
+    deliver_webhooks(line);
 }
 
 pub fn enrol(line: &mut Line) {
@@ -77,15 +75,13 @@ fn deliver_webhooks(line: &mut Line) {
     }
     change(line, WebhookChange::Redeliver { id: "kept".into(), number: Some(1) });
     change(line, WebhookChange::Remove { id: "removed".into() });
-    if line.kitchen().rules().tracks_endpoints() {
-        let webhook =
-            Webhook { secret: Secret([8; 32]), ..line.kitchen().webhooks().find("kept").unwrap().webhook.clone() };
-        let headers = Headers([("x-login".to_owned(), "shop".to_owned())].into());
-        change(line, WebhookChange::PutWithHeaders { webhook, rotate_secret: true, headers });
-        let result = SendResult { wall: line.kitchen().wall(), is_delivered: false, text: "410 Gone".to_owned() };
-        let retry = Retry { jitter_pct: 7, after_ms: 60_000, is_gone: true };
-        change(line, WebhookChange::RecordFailure { id: "kept".into(), number: 1, attempts: 2, result, retry });
-    }
+    let webhook =
+        Webhook { secret: Secret([8; 32]), ..line.kitchen().webhooks().find("kept").unwrap().webhook.clone() };
+    let headers = Headers([("x-login".to_owned(), "shop".to_owned())].into());
+    change(line, WebhookChange::PutWithHeaders { webhook, rotate_secret: true, headers });
+    let result = SendResult { wall: line.kitchen().wall(), is_delivered: false, text: "410 Gone".to_owned() };
+    let retry = Retry { jitter_pct: 7, after_ms: 60_000, is_gone: true };
+    change(line, WebhookChange::RecordFailure { id: "kept".into(), number: 1, attempts: 2, result, retry });
 }
 
 pub fn hold_and_stop(line: &mut Line) {
@@ -137,9 +133,6 @@ pub fn hold_and_stop(line: &mut Line) {
 }
 
 pub fn alert_owner(line: &mut Line) {
-    if !line.supports(Rules::RECORDED_ALERTS) {
-        return;
-    }
     crate::alerts::put_phone(line, "https://phone.example/typo");
     for (state, is_delivered) in [("alarm", false), ("alarm", true), ("warning", false), ("", true)] {
         crate::alerts::record(line, "https://phone.example/typo", state, is_delivered);

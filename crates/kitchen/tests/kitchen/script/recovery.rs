@@ -7,9 +7,6 @@ use crate::recovery::{lose_loader_in_guarded_cell, report_unclear};
 use crate::stopped_robots::await_job;
 
 pub fn recover_from_restarts(line: &mut Line) {
-    if !line.supports(Rules::UNATTENDED_RECOVERY) {
-        return;
-    }
     line.order("restarted", &["plain"]);
     let oven = await_job(line, Job::Bake);
     line.reboot(&oven, 3_000);

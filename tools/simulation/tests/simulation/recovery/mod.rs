@@ -216,13 +216,6 @@ fn arms_wait_for_tap_after_power_cut_and_then_recover() {
     run_seeds(6, &|seed, is_shown| run_power_cut_with_late_tap(&setups, seed, is_shown));
 }
 
-/// Shows that the judge can fail.
-#[test]
-fn power_cut_needs_person_under_rules_version_10() {
-    let failure = run_power_cut(&list_equipped(Rules(10)), 0, false).failure.expect("the judge has found nothing");
-    assert!(failure.contains("no pizza was started") || failure.contains("asked needlessly"), "{failure}");
-}
-
 #[test]
 fn output_returns_after_nodes_freeze_until_pizzas_burn() {
     let is_chosen = |it: &Setup| it.name == "default" && !it.is_guarded;

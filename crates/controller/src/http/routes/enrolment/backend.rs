@@ -8,8 +8,7 @@ use serde_json::json;
 use brigade_api::backend::kitchen::KitchenTokenView;
 use brigade_api::kitchen::enrolment::{ConnectBody, ConnectionView};
 use brigade_kitchen::enrolment::{BackendLink, EnrolmentChange};
-use brigade_kitchen::{Command, Kitchen, Rules};
-use brigade_replica::ProposeError;
+use brigade_kitchen::{Command, Kitchen};
 use brigade_web::invitation::{self, Code};
 
 use crate::config::BackendConfig;
@@ -92,10 +91,8 @@ fn find_configured(api: &Api) -> Option<&BackendConfig> {
 }
 
 fn check_changeable(api: &Api) -> Result<(), Problem> {
-    let (rules, needs) = (api.node().with_kitchen(Kitchen::rules), Rules::ENROLMENT);
     match find_configured(api) {
         Some(_) => Err(Problem::new(Kind::ConfiguredByHand, "remove [backend] from every node's configuration first")),
-        None if rules < needs => Err(ProposeError::RulesTooOld { needs, rules }.into()),
         None => Ok(()),
     }
 }

@@ -1,0 +1,199 @@
+"""Opens the kitchens that `recording` has stored for each release, and upgrades a real kitchen of the last release."""
+
+import itertools
+import os
+import shutil
+import struct
+import tarfile
+import time
+from pathlib import Path
+
+import kitchen
+from kitchen import invite, read
+from machines import wait_for
+from recording import HOME
+
+RECORDINGS = Path(__file__).parents[2] / "golden/migrations"
+OLDEST_RULES = 11
+CONVERTED = "This node has converted"
+# The orders that the kitchen had acknowledged. One follower lacks three of them, and the other had not applied the last.
+OPEN_ORDERS = {"baking", "missed-1", "missed-2", "last"}
+# The first bytes of the keys of settings, recipes, members and pairings.
+LASTING_TABLES = b"srMP"
+
+
+def read_rows(path):
+    """Returns the rows of a backup, by their part and key."""
+    data, at, rows = path.read_bytes(), 8, {}
+    while at < len(data):
+        kind, length, _ = struct.unpack_from("<cII", data, at)
+        at, end, fields = at + 9, at + 9 + length, []
+        while kind in b"SA" and at < end:
+            (size,) = struct.unpack_from("<I", data, at)
+            fields.append(data[at + 4 : at + 4 + size])
+            at += 4 + size
+        rows |= {(kind, key): value for key, value in zip(fields[::2], fields[1::2], strict=True)}
+        at = end
+    return rows
+
+
+def read_directory(box):
+    path = box.home / "now.backup"
+    path.unlink(missing_ok=True)
+    box.run(f"brigade ctl backup --data-dir {box.state}/data --out {path}")
+    return read_rows(path)
+
+
+def check_rows(rows, reference, tables):
+    """The archive's rows and those of the tables must be unchanged, byte for byte."""
+    expected = {(part, key): value for (part, key), value in reference.items() if part == b"A" or key[0] in tables}
+    assert {key[0] for part, key in expected if part == b"S"} == set(tables), "the recording lacks a table"
+    changed = [key for key, value in expected.items() if rows.get(key) != value]
+    assert not changed, changed
+
+
+def unpack(network, rules):
+    """Returns the boxes and the folder with the backups."""
+    folder = network.folder / f"release-{rules}"
+    shutil.rmtree(folder, ignore_errors=True)
+    with tarfile.open(RECORDINGS / str(rules) / "kitchen.tar.gz") as archive:
+        archive.extractall(folder, filter="tar")
+    for name in ("box1", "box2", "box3", "line"):
+        machine = network[name]
+        machine.stop()
+        shutil.rmtree(machine.state.parent, ignore_errors=True)
+        shutil.copytree(folder / name, machine.state.parent)
+        for path in machine.state.glob("*.toml"):
+            path.write_text(path.read_text().replace(HOME, str(machine.home)))
+    return [network[f"box{n}"] for n in (1, 2, 3)], folder
+
+
+def start(box):
+    return box.start(f"brigade controller --config {box.state}/node.toml")
+
+
+def list_open_orders(box):
+    return {order["id"] for order in read(box, "orders list")["items"] if order["ended"] is None}
+
+
+def stop_once_equal(boxes):
+    """Returns the rows, which all boxes must have alike."""
+    kitchen.wait_until_redundant(boxes[0])
+
+    def read_equal_rows():
+        first, *others = map(read_directory, boxes)
+        return all(rows == first for rows in others) and first
+
+    rows = wait_for("equal rows on all nodes", read_equal_rows)
+    for box in boxes:
+        box.stop()
+    return rows
+
+
+def cook_with_paired_devices(network, box, folder):
+    """The simulated devices have forgotten their pizzas, and the orders are long overdue, so a person answers every question."""
+    network["line"].start(f"brigade device --join {(folder / 'code').read_text()}")
+    for order in list_open_orders(box):
+        read(box, f"orders cancel {order}")
+    read(box, "orders place margherita --id new")
+
+    def is_ready():
+        for question in read(box, "incidents list")["items"]:
+            kitchen.ask(box, f"incidents decide {question['id']} resolved --reason looked")
+        return read(box, "orders show new")["status"] == "READY"
+
+    wait_for("a new order", is_ready)
+    network["line"].stop()
+
+
+def three_nodes_of_each_release_open_whole_and_cook(network):
+    for rules in sorted(int(path.parent.name) for path in RECORDINGS.glob("*/kitchen.tar.gz")):
+        boxes, folder = unpack(network, rules)
+        check = boxes[0].start(f"brigade controller --check --config {boxes[0].state}/node.toml")
+        assert (check.wait() == 0) == (rules >= OLDEST_RULES), check.output
+        nodes = [start(box) for box in boxes]
+        assert OPEN_ORDERS <= list_open_orders(boxes[0])
+        assert "till" in [token["name"] for token in read(boxes[0], "tokens list")["items"]]
+        check_rows(stop_once_equal(boxes), read_rows(folder / "replayed.backup"), LASTING_TABLES)
+        is_old = rules < OLDEST_RULES
+        assert sum(CONVERTED in node.output for node in nodes) == is_old
+        assert all(len(list(box.state.glob("data/rules*/identity.json"))) == is_old for box in boxes)
+        for box in boxes:
+            start(box)
+        cook_with_paired_devices(network, boxes[0], folder)
+
+
+def backup_of_each_release_is_restored_whole(network):
+    for rules in sorted(int(path.parent.name) for path in RECORDINGS.glob("*/kitchen.tar.gz")):
+        (box, *_), folder = unpack(network, rules)
+        shutil.rmtree(box.state / "data")
+        box.run(f"brigade ctl restore {folder}/kitchen.backup --config {box.state}/node.toml")
+        check_rows(read_directory(box), read_rows(folder / "kitchen.backup"), b"sr")
+        summary = read(box, f"verify {box.home}/now.backup")
+        assert (summary["rules"], summary["open_orders"]) == (max(rules, OLDEST_RULES), 1), summary
+
+
+def any_majority_converts_every_acknowledged_order(network):
+    for absent in range(3):
+        boxes, _ = unpack(network, OLDEST_RULES - 1)
+        first, second = (box for box in boxes if box is not boxes[absent])
+        lone = start(first).wait_for_output("once a majority of the nodes runs this release")
+        assert CONVERTED not in lone.output
+        start(second)
+        assert OPEN_ORDERS <= list_open_orders(first)
+        assert CONVERTED not in start(boxes[absent]).wait_for_output("must be converted").output
+        stop_once_equal(boxes)
+
+
+def killed_conversion_succeeds_when_repeated(network):
+    """Each round kills all nodes a little later than the last, until they have finished."""
+    boxes, folder = unpack(network, OLDEST_RULES - 1)
+    for delay_ms in itertools.count(20, 20):
+        nodes = [start(box) for box in boxes]
+        time.sleep(delay_ms / 1000)
+        assert all(node.is_running for node in nodes)
+        for box in boxes:
+            box.stop()
+        if any("is in charge" in node.output for node in nodes):
+            break
+    for box in boxes:
+        start(box)
+    assert OPEN_ORDERS <= list_open_orders(boxes[0])
+    check_rows(stop_once_equal(boxes), read_rows(folder / "replayed.backup"), LASTING_TABLES)
+
+
+def switch_program(box, folder):
+    """Restarts a node with the program in this folder."""
+    box.environment["PATH"] = f"{folder}:{os.environ['PATH']}"
+    kitchen.restart(box).wait_for_output("Running in the foreground")
+    kitchen.wait_until_redundant(box)
+
+
+def last_release_is_upgraded_and_returns_and_new_node_gets_a_snapshot(network):
+    """Needs OLD_PROGRAM. That release's log begins under rules that this one lacks."""
+    new, old = network.programs, Path(os.environ["OLD_PROGRAM"]).parent
+    network.programs = old
+    boxes = [network[f"box{n}"] for n in (1, 2, 3)]
+    for name in kitchen.DEVICES:
+        network.add(name)
+    network.programs = new
+    kitchen.open_boxes(network)
+    kitchen.pair_devices(network, boxes[0])
+    orders = (f"order-{n}" for n in itertools.count())
+    for folder in (new, old, new):
+        for box in boxes:
+            order = next(orders)
+            read(box, f"orders place margherita --id {order}")
+            switch_program(box, folder)
+            if box is boxes[0]:
+                kitchen.restart(kitchen.find_leader(boxes)).wait_for_output("Running in the foreground")
+            wait_for(order, lambda box=box, order=order: read(box, f"orders show {order}")["status"] == "READY")
+            kitchen.wait_until_redundant(box)
+    boxes.append(network["box4"])
+    boxes[-1].serve(f"brigade join {invite(boxes[0], 'node')}")
+    assert list(boxes[-1].state.glob("data/snapshots/*.snapshot")), "the new node has replayed the log"
+    assert read(boxes[0], "upgrade")["rules"] == OLDEST_RULES
+    wait_for("the switch", lambda: kitchen.ask(boxes[0], "upgrade finish"))
+    kitchen.cook(boxes[0], "after-switch")
+    kitchen.check_motions(network, 10)
+    stop_once_equal(boxes)
