@@ -154,9 +154,12 @@ long-recording: deps ## Check that the backend benchmark's kitchens behave like 
 	$(BUILD_TESTED)
 	$(TEST) --bin brigade-bench -- --ignored --nocapture recording
 
-long-upgrade: deps ## Build the last release, and upgrade a cooking kitchen and its backend from it: LAST_RELEASE=commit
+long-upgrade: deps ## Build the last release, and upgrade a cooking kitchen and its backend from it: LAST_RELEASE=commit; needs root
 	old=$$(scripts/build-release $(LAST_RELEASE)) && FLEET_OLD_PROGRAM=$$old $(TEST) --test system fleet::upgrade -- --ignored --nocapture
 	old=$$(scripts/build-release $(LAST_RELEASE)) && OLD_PROGRAM=$$old $(TEST_LIGHT) --test backend last_release:: -- --ignored
+	$(BUILD_TESTED)
+	old=$$(scripts/build-release $(LAST_RELEASE)) && OLD_PROGRAM=$$(realpath $$old) \
+		$(INSTALL_TEST) conversion last_release_is_upgraded_and_returns_and_new_node_gets_a_snapshot
 
 long-day: deps ## Cook the busiest day of an export in the demo, with ten killed leaders and two unattended jams: FILE=orders.csv SPEED=30 AWAY=300
 	DAY_FILE=$(FILE) DAY_SPEED=$(SPEED) DAY_AWAY=$(AWAY) $(TEST) --test system whole_day -- --ignored --nocapture

@@ -133,7 +133,8 @@ def open_and_upgrade(month):
         for machine, unit in zip(old, ["brigade"] * 3 + ["brigade-backend", "brigade-arm"], strict=True):
             machine.install(PACKAGE)
             machine.run(f"systemctl restart {unit}")
-            kitchen.wait_until_redundant(boxes[0])
+        # The nodes convert their data once a majority runs the new release.
+        kitchen.wait_until_redundant(boxes[0])
     return boxes, office, devices
 
 
