@@ -77,7 +77,7 @@ fn tokens_can_be_added_listed_used_and_revoked() {
         "{}",
         again.stdout
     );
-    assert_eq!(ctl(&kitchen, Some(&token), &["orders", "place", "--recipe", "margherita", "--id", "t7"]).code(), 0);
+    assert_eq!(ctl(&kitchen, Some(&token), &["orders", "place", "margherita", "--id", "t7"]).code(), 0);
     let forbidden = ctl(&kitchen, Some(&token), &["tokens", "list"]);
     assert!(forbidden.code() == 1 && forbidden.stderr.contains("operator"), "{}", forbidden.stderr);
     let listed = ctl(&kitchen, admin.as_deref(), &["tokens", "list"]).stdout;

@@ -15,7 +15,7 @@ fn ctl(api: &str, words: &[&str]) -> Ended {
 fn top_once_prints_single_screen() {
     let mut kitchen = Kitchen::open().with_devices();
     let api = kitchen.api();
-    ctl(&api, &["orders", "place", "--recipe", "margherita", "--id", "table-7"]);
+    ctl(&api, &["orders", "place", "margherita", "--id", "table-7"]);
     let dead = format!("http://{}", free_address());
     let shown = ctl(&format!("{dead},{api}"), &["top", "--once"]);
     assert_eq!((shown.code(), shown.stderr.as_str()), (0, ""), "ctl must try the next replica");
@@ -39,7 +39,7 @@ fn find_lists_more_matches_than_fit_on_one_page() {
     let api = kitchen.api();
     for number in 0..60 {
         let id = format!("order-{number}");
-        let placed = ctl(&api, &["orders", "place", "--recipe", "margherita", "--id", &id, "--phone", "0171 2345678"]);
+        let placed = ctl(&api, &["orders", "place", "margherita", "--id", &id, "--phone", "0171 2345678"]);
         assert_eq!(placed.code(), 0, "{}", placed.stderr);
         ctl(&api, &["orders", "cancel", &id, "--yes"]);
     }
@@ -108,7 +108,7 @@ fn debug_bundle_covers_every_replica_and_contains_no_secrets() {
     std::fs::write(path("token"), &token).expect("the directory is writable");
     let ask = |api: &str, words: &[&str]| ctl(api, &[&["--token-file", &path("token")], words].concat());
     // Place an order, then cancel it with a reason that contains the token, as an operator might do by mistake.
-    ask(&kitchen.api(), &["orders", "place", "--recipe", "margherita", "--id", "table-7"]);
+    ask(&kitchen.api(), &["orders", "place", "margherita", "--id", "table-7"]);
     ask(&kitchen.api(), &["orders", "cancel", "table-7", "--yes", "--reason", &format!("oops {token}")]);
     let dead = format!("http://{}", free_address());
     let (archive, config) = (path("bundle.tar.gz"), path("node.toml"));

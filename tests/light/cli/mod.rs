@@ -232,7 +232,7 @@ fn read_only_commands_print_tables_and_json() {
     let mut kitchen = Kitchen::open().with_devices();
     let api = kitchen.api();
     for id in ["a", "b"] {
-        let placed = ctl(&api, &["orders", "place", "--recipe", "margherita", "funghi", "--id", id]);
+        let placed = ctl(&api, &["orders", "place", "margherita", "funghi", "--id", id]);
         assert_eq!(placed.code(), 0, "{}", placed.stderr);
     }
     kitchen.wait_until_ready("a");
@@ -270,7 +270,7 @@ fn exit_code_distinguishes_refusal_usage_error_and_unreachable_api() {
     assert_eq!(refused.code(), 1);
     assert!(refused.stderr.contains("Hint: brigade ctl orders list"), "{}", refused.stderr);
     assert_eq!(ctl(&kitchen.api(), &["orders", "frobnicate"]).code(), 2);
-    for words in [&["status"][..], &["orders", "place", "--recipe", "margherita"], &["events"]] {
+    for words in [&["status"][..], &["orders", "place", "margherita"], &["events"]] {
         let nobody = ctl(&free_address(), words);
         assert_eq!(nobody.code(), 3, "{words:?}: {}", nobody.stderr);
         assert!(nobody.stderr.contains("--api URL"), "{}", nobody.stderr);
@@ -375,7 +375,7 @@ fn food_safety_verification_detects_changed_records() {
     let mut kitchen = Kitchen::open().with_devices();
     let api = kitchen.api();
     for id in ["a", "b"] {
-        ctl(&api, &["orders", "place", "--recipe", "margherita", "funghi", "--id", id]);
+        ctl(&api, &["orders", "place", "margherita", "funghi", "--id", id]);
     }
     kitchen.wait_until_ready("a");
     kitchen.wait_until_ready("b");

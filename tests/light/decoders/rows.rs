@@ -16,7 +16,7 @@ use crate::decoders::mutation::{cases, mutated, says_what_is_wrong};
 type Row = (Vec<u8>, Vec<u8>);
 
 fn facts(kind: DeviceKind) -> Facts {
-    let action = |action: &_| ActionFact { action: *action, typ_ms: 1_000, max_ms: 4_000 };
+    let action = |action: &_| ActionFact { action: *action, typ_ms: 1_000, max_ms: 600_000 };
     Facts {
         kind,
         model: String::new(),

@@ -24,7 +24,7 @@ pub async fn ctl(api: &str, words: &[&str]) -> Result<String, Failure> {
 async fn order_can_be_placed_listed_shown_and_cancelled() {
     let kitchen = Kitchen::open(1).await;
     let api = kitchen.members[&1].api.clone();
-    let placed = ctl(&api, &["orders", "place", "--recipe", "margherita", "funghi", "--id", "t7"]).await.unwrap();
+    let placed = ctl(&api, &["orders", "place", "margherita", "funghi", "--id", "t7"]).await.unwrap();
     assert!(placed.contains("ACCEPTED (new)"), "{placed}");
     let listed = ctl(&api, &["orders", "list"]).await.unwrap();
     assert!(listed.starts_with("ORDER  NUMBER  STATUS"), "{listed}");
@@ -36,7 +36,7 @@ async fn order_can_be_placed_listed_shown_and_cancelled() {
     assert_eq!((&cancelled["status"], &cancelled["reason"]), (&"CANCELLED".into(), &"guest left".into()));
     // Without `--id`, each command uses a new random ID, so this creates two orders.
     for _ in 0..2 {
-        ctl(&api, &["orders", "place", "--recipe", "diavola"]).await.unwrap();
+        ctl(&api, &["orders", "place", "diavola"]).await.unwrap();
     }
     let listed: Value = serde_json::from_str(&ctl(&api, &["orders", "list", "--json"]).await.unwrap()).unwrap();
     assert_eq!(listed["items"].as_array().unwrap().len(), 2);
@@ -49,7 +49,7 @@ async fn audit_log_shows_actor_and_reason() {
     let menu = ctl(&api, &["audit", "--limit", "0"]).await.unwrap().lines().count() - 1;
     assert!(menu >= 3, "creating the menu must be recorded");
     for id in ["a", "b"] {
-        let words = ["orders", "place", "--recipe", "diavola", "--id", id, "--actor", "ann", "--reason", "by phone"];
+        let words = ["orders", "place", "diavola", "--id", id, "--actor", "ann", "--reason", "by phone"];
         ctl(&api, &words).await.unwrap();
     }
     ctl(&api, &["orders", "cancel", "a", "--yes"]).await.unwrap();
@@ -105,7 +105,7 @@ async fn exit_code_distinguishes_refusal_from_unreachable_api() {
     assert_eq!(unreachable.exit_code(), 3);
     assert!(unreachable.to_string().contains("BRIGADE_API"), "{unreachable}");
     assert!(ctl(&format!("{dead},{api}"), &["status"]).await.is_ok());
-    assert!(ctl(&format!("{dead},{api}"), &["orders", "place", "--recipe", "margherita"]).await.is_ok());
+    assert!(ctl(&format!("{dead},{api}"), &["orders", "place", "margherita"]).await.is_ok());
 }
 
 /// Returns a URL that refuses connections.

@@ -30,8 +30,7 @@ async fn run_ctl(kitchen: &Kitchen, line: &str) -> String {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn order_with_options_and_notes_is_stored_and_idempotent() {
     let kitchen = open_kitchen().await;
-    run_ctl(&kitchen, "orders place --id a --note ring --recipe dish,size=large,tuna/left=1.5,basil=0,note=hot,thin")
-        .await;
+    run_ctl(&kitchen, "orders place --id a --note ring dish,size=large,tuna/left=1.5,basil=0,note=hot,thin").await;
     let options = json!([{ "id": "basil", "quantity": 0.0 }, { "id": "tuna", "quantity": 1.5, "part": "left" }]);
     let items = json!([{ "recipe": "dish", "size": "large", "options": options, "note": "hot,thin" }]);
     let order = kitchen.put("/v1/orders/a", json!({ "items": items, "note": "ring" })).await.expect(StatusCode::OK);
@@ -138,7 +137,7 @@ async fn backend_can_assign_order_with_options_and_remove_recipes() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn new_fields_are_refused_under_older_rules_version() {
     let kitchen = Kitchen::under(Rules::OLDEST, 1, Options::open()).await;
-    let mut settings = kitchen.get("/v1/settings").await.expect(StatusCode::OK);
+    let mut settings = kitchen.get("/v1/kitchen/settings").await.expect(StatusCode::OK);
     settings["multi_door_ovens"] = json!(["oven1"]);
-    kitchen.put("/v1/settings", settings).await.problem(409, "rules-too-old");
+    kitchen.put("/v1/kitchen/settings", settings).await.problem(409, "rules-too-old");
 }

@@ -82,10 +82,9 @@ async fn ctl_can_add_replace_and_cancel_pizzas_in_order() {
         let words: Vec<&str> = ["--json", "orders"].into_iter().chain(line.split(' ')).collect();
         serde_json::from_str(&ctl(&kitchen.members[&1].api, &words).await.unwrap()).unwrap()
     };
-    let number =
-        run(&format!("place --id a --guest Ann --ready-at {} --recipe funghi", in_days(1))).await["number"].take();
-    assert_eq!(run("add a --recipe diavola").await["items"], json!(["funghi", "diavola"]));
-    assert_eq!(run("change a --recipe marinara diavola").await["items"], json!(["diavola", "marinara"]));
+    let number = run(&format!("place --id a --guest Ann --ready-at {} funghi", in_days(1))).await["number"].take();
+    assert_eq!(run("add a diavola").await["items"], json!(["funghi", "diavola"]));
+    assert_eq!(run("change a marinara diavola").await["items"], json!(["diavola", "marinara"]));
     assert_eq!(run(&format!("cancel-pizza --yes {number}.1.0")).await["items"], json!(["marinara"]));
     assert_eq!(kitchen.get(&format!("/v1/pizzas/{number}.0.0")).await.expect(StatusCode::OK)["recipe"], "funghi");
     assert_eq!(run(&format!("cancel-pizza --yes {number}.2.0")).await["status"], "CANCELLED");

@@ -130,7 +130,7 @@ async fn kill_leader_after_commit(kitchen: &mut Cluster) {
     let secret = insist(&apis, &format!("webhooks put w {} --rotate-secret", receiver.url), "/secret").await;
     let orders = ["o1", "o2", "o3"];
     for order in orders {
-        insist(&apis, &format!("orders place --recipe margherita --id {order}"), "").await;
+        insist(&apis, &format!("orders place margherita --id {order}"), "").await;
         insist(&apis, &format!("orders cancel {order} --yes"), "").await;
     }
     // Each order now has two webhook messages: the first is in flight, and the second is committed but has never been sent.

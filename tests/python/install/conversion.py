@@ -73,7 +73,7 @@ def start(box):
 
 
 def list_open_orders(box):
-    return {order["id"] for order in read(box, "orders list")["items"] if order["ended"] is None}
+    return {order["id"] for order in read(box, "orders list")["items"]}
 
 
 def stop_once_equal(boxes):

@@ -22,7 +22,7 @@ fn enrolled_cell_without_sensors_completes_order() {
     let eye = ["robot", "--file", &site.device_file("eye"), "--state-dir", &state, "--exec", "echo PASS; echo"];
     let _eye = site.start(&eye, "eye.log");
     wait_for("all four devices to connect", || (site.device_ids().len() == 4).then_some(()));
-    let place = ["orders", "place", "--recipe", "margherita", "--id", "a"];
+    let place = ["orders", "place", "margherita", "--id", "a"];
     wait_for("the order to be accepted", || (site.ctl(&place).code() == 0).then_some(()));
     wait_for("the order to be READY", || (site.ask(&["orders", "show", "a"])["status"] == "READY").then_some(()));
     site.wait_for_log("eye.log", "printed: inspect");

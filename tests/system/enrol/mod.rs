@@ -292,7 +292,7 @@ fn assert_enrolled_devices_complete_order(kind: BrokerKind) {
     let spare = site.client("spare", Some(("spare", &key)));
     site.publish_facts(&spare, "oven9");
     let placed = wait_for("the order to be accepted", || {
-        let placed = site.ctl(&["orders", "place", "--recipe", "margherita", "--id", "a"]);
+        let placed = site.ctl(&["orders", "place", "margherita", "--id", "a"]);
         (placed.code() == 0).then_some(placed)
     });
     assert_eq!(placed.stderr, "");

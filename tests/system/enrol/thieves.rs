@@ -54,7 +54,7 @@ impl Site {
     }
 
     pub fn complete_order(&self) {
-        let place = || self.ctl(&["orders", "place", "--recipe", "margherita", "--id", "a"]).code();
+        let place = || self.ctl(&["orders", "place", "margherita", "--id", "a"]).code();
         wait_for("the order to be accepted", || (place() == 0).then_some(()));
         wait_for("the order to be READY", || (self.ask(&["orders", "show", "a"])["status"] == "READY").then_some(()));
     }

@@ -215,7 +215,7 @@ fn two_node_kitchen_stops_while_one_node_is_down() {
     site.cluster.kill(leader);
     let left = 3 - leader;
     wait_for("the remaining node to become unready", || (site.get(left, "/readyz")["ready"] == false).then_some(()));
-    let refused = site.ctl(&["orders", "place", "--recipe", "margherita"]);
+    let refused = site.ctl(&["orders", "place", "margherita"]);
     assert_ne!(refused.code(), 0, "{}", refused.stdout);
     assert_eq!(site.in_charge(), None);
     site.cluster.start(&[leader]);
@@ -233,7 +233,7 @@ fn drained_kitchen_finishes_open_orders_and_refuses_new_ones() {
     for id in &ids {
         assert_eq!(site.get(1, &format!("/v1/orders/{id}"))["status"], "READY");
     }
-    let refused = site.ctl(&["orders", "place", "--recipe", "margherita"]);
+    let refused = site.ctl(&["orders", "place", "margherita"]);
     assert_eq!(refused.code(), 1, "{}", refused.stdout);
     assert!(refused.stderr.contains("takes no new orders"), "{}", refused.stderr);
     assert!(site.ctl_done(&["status"]).contains("DRAINING"));

@@ -147,7 +147,7 @@ fn instruction_to_empty_ovens_needs_lasting_outage_and_follows_stop() {
 }
 
 #[test]
-fn question_that_needs_hands_says_to_stop_robots() {
+fn question_that_needs_hands_says_to_halt_robots() {
     use brigade_kitchen::disputes::Claim;
     use brigade_kitchen::incident::Question;
 
@@ -161,7 +161,7 @@ fn question_that_needs_hands_says_to_stop_robots() {
     ];
     for question in questions {
         let message = describe_question(&question, &Kitchen::default()).to_english();
-        assert!(message.contains("Stop the robots, then "), "{message}");
+        assert!(message.contains("Hold the robots, then "), "{message}");
         assert!(question::write_prompt(&question).starts_with("Stop the robots first. "), "{question:?}");
     }
 }

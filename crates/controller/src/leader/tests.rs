@@ -35,7 +35,8 @@ fn robot() -> DeviceId {
 fn facts(kind: DeviceKind) -> Facts {
     let able = |action: &Action| {
         let (name, cancel) = ((*action).into(), CancelClass::Always);
-        ActionFacts { name, idem: false, cancel, typ_ms: 1_000, max_ms: 4_000 }
+        let max_ms = if *action == Action::Bake { 600_000 } else { 4_000 };
+        ActionFacts { name, idem: false, cancel, typ_ms: 1_000, max_ms }
     };
     let actions = actions_of(kind).iter().map(able).collect();
     let (fw, lanes, stages) = ("1".to_owned(), vec![0], Vec::new());

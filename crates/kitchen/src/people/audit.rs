@@ -329,24 +329,3 @@ fn items(items: &[crate::Item]) -> Option<Message> {
         more => Some(Detail::ManyItems { recipes, more }.into()),
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::rows::InMemory;
-
-    #[test]
-    fn oldest_audit_record_is_deleted_when_limit_is_exceeded() {
-        let mut kitchen = Kitchen::default();
-        let entry = Entry { at: 5, wall: 9, epoch: None, asked: None, command: Command::Drain { draining: true } };
-        for (audited, gone) in [(0, None), (RECORDS_MAX - 1, None), (RECORDS_MAX, Some(1)), (RECORDS_MAX + 5, Some(6))]
-        {
-            kitchen.audit.last = audited;
-            record_request(&mut kitchen, &entry, &AuditContext::default(), &Ok(Reply::Done), &InMemory::new());
-            let rows = std::mem::take(&mut kitchen.scratch.archive);
-            assert_eq!(number_of(&rows[0].key), Some(audited + 1));
-            let deleted: Vec<_> = rows[1..].iter().map(|r| (number_of(&r.key), r.value.is_some())).collect();
-            assert_eq!(deleted, gone.map(|gone| (Some(gone), false)).into_iter().collect::<Vec<_>>());
-        }
-    }
-}

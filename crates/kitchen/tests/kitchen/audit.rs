@@ -59,7 +59,7 @@ fn flood_does_not_evict_recipe_and_hold_records() {
 fn old_audit_records_are_evicted_by_recipe_changes_but_not_by_flood() {
     let mut replica = Replica::default();
     request(&mut replica, put_recipe("plain"));
-    change_meta(&mut replica, |meta| meta.audited = RECORDS_MAX);
+    change_meta(&mut replica, |meta| (meta.rules, meta.audited) = (Rules(3), RECORDS_MAX));
     request(&mut replica, Command::RaiseRules { to: Rules::NEWEST });
     flood(&mut replica, 0);
     assert!(list_numbers(&replica).contains(&1));

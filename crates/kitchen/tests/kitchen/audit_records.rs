@@ -8,7 +8,8 @@ use brigade_kitchen::{AuditContext, AuditOutcome, AuditRecord, Command, Entry, K
 #[test]
 fn entry_without_api_request_is_not_audited() {
     let entry = Entry { at: 5, wall: 9, epoch: None, asked: None, command: Command::Drain { draining: true } };
-    assert!(Kitchen::default().apply(7, &entry, &InMemory::new()).archive.is_empty());
+    let rows = Kitchen::default().apply(7, &entry, &InMemory::new()).archive;
+    assert!(rows.iter().all(|row| brigade_kitchen::audit::number_of(&row.key).is_none()));
 }
 
 #[test]

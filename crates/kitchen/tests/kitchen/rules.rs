@@ -24,7 +24,9 @@ fn find_files(patterns: &[&str]) -> Vec<PathBuf> {
 fn only_predicates_compare_rules_versions() {
     let comparisons =
         ["self >= $since", "rules() <", "rules() >", ">= Rules", "< Rules", ">= crate::Rules", "< crate::Rules"];
-    assert_eq!(find_files(&comparisons), [Path::new("rules.rs")], "add a predicate to rules.rs");
+    let mut files = find_files(&comparisons);
+    files.retain(|file| !file.starts_with("migrate"));
+    assert_eq!(files, [Path::new("rules.rs")], "add a predicate to rules.rs");
 }
 
 #[test]

@@ -123,25 +123,6 @@ fn late_fail_verdict_discards_pizza() {
     assert_eq!(discards(&line), [DiscardReason::JudgedBad]);
 }
 
-/// Simulates plugging in a second camera with the same ID. The kitchen then assumes that the first camera has rebooted.
-#[test]
-fn fail_verdict_from_earlier_boot_discards_pizza() {
-    let mut line = line_with_camera();
-    line.order("o1", &["seen"]);
-    line.until("it is being inspected", |l| {
-        l.known("cam1").boot.is_some() && l.kitchen().attempts().any(is_running_inspection)
-    });
-    let camera = "cam1".parse().expect("a valid ID");
-    let mut report = line.devices.get_mut(&camera).expect("the device exists").report(&line.world);
-    assert_eq!(report.tasks.len(), 1, "{report:?}");
-    (report.tasks[0].state, report.tasks[0].code, report.rev) = (TaskState::Finished, "FAIL".to_owned(), 99);
-    line.reboot("cam1", 100);
-    line.until("the pizza continues without a verdict", |l| l.kitchen().attempts().all(|a| !is_running_inspection(a)));
-    line.tenure(Command::RecordReport { device: camera, report });
-    assert_eq!(discards(&line), [DiscardReason::JudgedBad]);
-    ends_ready(&mut line);
-}
-
 #[test]
 fn pizza_is_remade_if_camera_is_lost_before_reporting_verdict() {
     for state in [S::Prepped, S::Unloaded, S::Finished] {

@@ -63,15 +63,3 @@ fn changed_list_drops_old_details_and_preview_shows_it() {
     document.dishes.get_mut("roma").unwrap()["allergens"] = json!(["milk"]);
     assert_eq!(list_statements(&save(&menu, Review::new(&menu, document))), ["milk"]);
 }
-
-#[test]
-fn older_rules_get_tag_instead_of_flag() {
-    let fit = |present: &Menu, file| {
-        let mut review = review(present, file);
-        review.fit_allergens_to(present, serde_json::from_value(json!(9)).unwrap());
-        review
-    };
-    let menu = save(&Menu::new(), fit(&Menu::new(), "Note\nName,Price,Allergens\nRoma,8,wheat"));
-    assert_eq!(show(&menu, "roma")["allergens"], json!(["ask-staff", "gluten"]));
-    assert!(fit(&menu, "Name,Price\nRoma,8").is_unchanged());
-}

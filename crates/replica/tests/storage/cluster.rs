@@ -76,6 +76,7 @@ async fn restarted_follower_learns_time_from_heartbeats() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn concurrent_proposals_get_their_own_replies() {
     let mut cluster = Cluster::start(1, |_| ()).await;
+    cluster.write().await;
     let node = cluster.node(1).clone();
     let hold = |zone: usize| Command::HoldZone { zone: format!("zone-{zone}"), held: true, actor: "ann".to_owned() };
     let twice = (0..200).map(|n| node.propose(hold(n / 2), None));
@@ -96,6 +97,7 @@ async fn concurrent_proposals_get_their_own_replies() {
 #[tokio::test]
 async fn abandoned_proposal_is_still_applied() {
     let mut cluster = Cluster::start(1, |_| ()).await;
+    cluster.write().await;
     let node = cluster.node(1).clone();
     let hold = |zone: &str| Command::HoldZone { zone: zone.to_owned(), held: true, actor: "ann".to_owned() };
     let abandoned = node.propose(hold("zone-1"), None).now_or_never();
@@ -194,6 +196,7 @@ async fn leadership_is_handed_over_on_request() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn observers_see_each_entry_once_in_order() {
     let mut cluster = Cluster::start(3, |_| ()).await;
+    cluster.wait_until_applied(cluster.write().await.index).await;
     let mut observers: Vec<_> = (1..=3).map(|id| cluster.node(id).subscribe_events()).collect();
     let mut written = vec![];
     for _ in 0..10 {

@@ -1,7 +1,5 @@
 //! Holds back a replica's messages, as a slow link would.
 
-use std::sync::Arc;
-
 use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::Response;

@@ -4,6 +4,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use brigade_kitchen::Rules;
 use brigade_net::tls::Dialer;
 use brigade_replica::{Error, IdentityError, ProposeError, RaftNode, Refused};
 
@@ -139,14 +140,19 @@ async fn replica_refuses_to_start_with_foreign_database() {
 async fn misdirected_or_invalid_request_is_rejected_with_reason() {
     let mut cluster = Cluster::start(1, |_| ()).await;
     let url = format!("http://{}/raft/vote", cluster.address(1));
-    let ask = |cluster: &'static str, to: &'static str, disk: &'static str| {
+    let ask_as = |cluster: &'static str, to: &'static str, disk: &'static str, rules: Rules| {
         let request = Dialer::plain().http().build().expect("a client").post(&url).header("x-brigade-cluster", cluster);
-        let request = request.header("x-brigade-from", "9").header("x-brigade-disk", disk);
+        let request =
+            request.header("x-brigade-from", "9").header("x-brigade-disk", disk).header("x-brigade-rules", rules.0);
         async move {
             let response = request.header("x-brigade-to", to).body("?").send().await.unwrap();
             (response.status().as_u16(), response.json::<Refused>().await.unwrap())
         }
     };
+    let ask = |cluster, to, disk| ask_as(cluster, to, disk, Rules::OLDEST);
+    assert_eq!(ask_as("test", "1", "a", Rules(10)).await, (403, Refused::OldRelease { node: 9, rules: Rules(10) }));
+    assert_eq!(ask("test", "1", "a").await, (403, Refused::OldLog { node: 9 }), "this kitchen has no rules yet");
+    cluster.write().await;
     assert_eq!(ask("other", "1", "a").await, (403, Refused::ForeignCluster { cluster: "test".into() }));
     assert_eq!(ask("test", "2", "a").await, (403, Refused::WrongNode { node: 1 }));
     assert!(matches!(ask("test", "1", "a").await, (400, Refused::BadBody { .. })));

@@ -62,7 +62,10 @@ async fn damaged_snapshot_from_peer_is_rejected_and_removed() {
     let vote = r#"{"leader_id":{"term":99,"node_id":1},"committed":true}"#;
     let request =
         request.header("x-brigade-cluster", "test").header("x-brigade-to", "1").header("x-brigade-vote", vote);
-    let request = request.header("x-brigade-from", "9").header("x-brigade-disk", "of-9");
+    let request = request
+        .header("x-brigade-from", "9")
+        .header("x-brigade-disk", "of-9")
+        .header("x-brigade-rules", brigade_kitchen::Rules::OLDEST.0);
     let response = request.body(bytes).send().await.unwrap();
     assert_eq!(response.status().as_u16(), 422);
     assert!(matches!(response.json::<Refused>().await.unwrap(), Refused::BadSnapshot { .. }));

@@ -18,7 +18,15 @@ pub(crate) struct Notes(Vec<(u64, Note)>);
 impl Notes {
     pub fn read(source: &dyn Source, span: Range<u64>) -> Result<Self, Error> {
         let rows = read_series(source, Series::Notes, span, Note::read)?;
-        Ok(Self(rows.into_iter().flat_map(|(wall, notes)| notes.into_iter().map(move |note| (wall, note))).collect()))
+        let notes = rows.into_iter().flat_map(|(wall, notes)| notes.into_iter().map(move |note| (wall, note)));
+        Ok(Self::without_opening(source, notes.collect()))
+    }
+
+    /// A new kitchen's first tenure interrupts nothing. Only notes from before the ledger lack a predecessor for another reason.
+    fn without_opening(source: &dyn Source, mut notes: Vec<(u64, Note)>) -> Self {
+        let since = source.read_kitchen(|kitchen| kitchen.ledger_cover()).map_or(u64::MAX, |cover| cover.since_wall);
+        notes.retain(|(wall, note)| *wall < since || !matches!(note, Note::TookCharge { predecessor: None, .. }));
+        Self(notes)
     }
 
     /// Reads the first notes from this time on. An interruption is noted at its end, so they have any that reaches back across it.
@@ -28,7 +36,7 @@ impl Notes {
             let Some(wall) = Series::Notes.read_wall(&key) else { break };
             notes.extend(Note::read(&value).map_err(Error::Row)?.into_iter().map(|note| (wall, note)));
         }
-        Ok(Self(notes))
+        Ok(Self::without_opening(source, notes))
     }
 
     pub fn iter(&self) -> impl Iterator<Item = (u64, &Note)> {

@@ -145,7 +145,7 @@ fn plan_reports_invalid_configuration_as_error() {
     let answer = ExchangeAnswer { configuration: Some(configuration), ..answer(vec![]) };
     let plan = plan(&scene.kitchen, &answer, 0);
     let fine: Vec<(&str, bool)> = plan.configuration.iter().map(|(name, c)| (name.as_str(), c.is_ok())).collect();
-    assert_eq!(fine, [("recipe calzone", true), ("recipe wrong", false), ("settings", true)]);
+    assert_eq!(fine, [("originals", true), ("recipe calzone", true), ("recipe wrong", false), ("settings", true)]);
     assert_eq!(plan.follow.and_then(|f| f.configuration).map(|c| c.version), Some(3));
 }
 
