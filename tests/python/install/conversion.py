@@ -9,12 +9,14 @@ import time
 from pathlib import Path
 
 import kitchen
+from clocks import set_clocks
 from kitchen import invite, read
 from machines import wait_for
 from recording import HOME
 
 RECORDINGS = Path(__file__).parents[2] / "golden/migrations"
 OLDEST_RULES = 11
+DAY_S = 86_400
 CONVERTED = "This node has converted"
 # The orders that the kitchen had acknowledged. One follower lacks three of them, and the other had not applied the last.
 OPEN_ORDERS = {"baking", "missed-1", "missed-2", "last"}
@@ -37,10 +39,11 @@ def read_rows(path):
     return rows
 
 
-def read_directory(box):
+def back_up(box, options=""):
+    """Returns the rows of this box."""
     path = box.home / "now.backup"
     path.unlink(missing_ok=True)
-    box.run(f"brigade ctl backup --data-dir {box.state}/data --out {path}")
+    box.run(f"brigade ctl backup {options} --out {path}")
     return read_rows(path)
 
 
@@ -65,6 +68,8 @@ def unpack(network, rules):
         shutil.copytree(folder / name, machine.state.parent)
         for path in machine.state.glob("*.toml"):
             path.write_text(path.read_text().replace(HOME, str(machine.home)))
+    # It is always the next day. Later on, the guests would be erased, and the certificates renewed.
+    set_clocks(network.machines.values(), (folder / "code").stat().st_mtime + DAY_S - time.time())
     return [network[f"box{n}"] for n in (1, 2, 3)], folder
 
 
@@ -81,7 +86,7 @@ def stop_once_equal(boxes):
     kitchen.wait_until_redundant(boxes[0])
 
     def read_equal_rows():
-        first, *others = map(read_directory, boxes)
+        first, *others = map(back_up, boxes)
         return all(rows == first for rows in others) and first
 
     rows = wait_for("equal rows on all nodes", read_equal_rows)
@@ -91,7 +96,7 @@ def stop_once_equal(boxes):
 
 
 def cook_with_paired_devices(network, box, folder):
-    """The simulated devices have forgotten their pizzas, and the orders are long overdue, so a person answers every question."""
+    """The simulated devices have forgotten their pizzas, so a person answers every question."""
     network["line"].start(f"brigade device --join {(folder / 'code').read_text()}")
     for order in list_open_orders(box):
         read(box, f"orders cancel {order}")
@@ -112,7 +117,7 @@ def three_nodes_of_each_release_open_whole_and_cook(network):
         check = boxes[0].start(f"brigade controller --check --config {boxes[0].state}/node.toml")
         assert (check.wait() == 0) == (rules >= OLDEST_RULES), check.output
         nodes = [start(box) for box in boxes]
-        assert OPEN_ORDERS <= list_open_orders(boxes[0])
+        assert list_open_orders(boxes[0]) >= OPEN_ORDERS
         assert "till" in [token["name"] for token in read(boxes[0], "tokens list")["items"]]
         check_rows(stop_once_equal(boxes), read_rows(folder / "replayed.backup"), LASTING_TABLES)
         is_old = rules < OLDEST_RULES
@@ -128,7 +133,7 @@ def backup_of_each_release_is_restored_whole(network):
         (box, *_), folder = unpack(network, rules)
         shutil.rmtree(box.state / "data")
         box.run(f"brigade ctl restore {folder}/kitchen.backup --config {box.state}/node.toml")
-        check_rows(read_directory(box), read_rows(folder / "kitchen.backup"), b"sr")
+        check_rows(back_up(box, f"--data-dir {box.state}/data"), read_rows(folder / "kitchen.backup"), b"sr")
         summary = read(box, f"verify {box.home}/now.backup")
         assert (summary["rules"], summary["open_orders"]) == (max(rules, OLDEST_RULES), 1), summary
 
@@ -140,7 +145,7 @@ def any_majority_converts_every_acknowledged_order(network):
         lone = start(first).wait_for_output("once a majority of the nodes runs this release")
         assert CONVERTED not in lone.output
         start(second)
-        assert OPEN_ORDERS <= list_open_orders(first)
+        assert list_open_orders(first) >= OPEN_ORDERS
         assert CONVERTED not in start(boxes[absent]).wait_for_output("must be converted").output
         stop_once_equal(boxes)
 
@@ -158,7 +163,7 @@ def killed_conversion_succeeds_when_repeated(network):
             break
     for box in boxes:
         start(box)
-    assert OPEN_ORDERS <= list_open_orders(boxes[0])
+    assert list_open_orders(boxes[0]) >= OPEN_ORDERS
     check_rows(stop_once_equal(boxes), read_rows(folder / "replayed.backup"), LASTING_TABLES)
 
 
