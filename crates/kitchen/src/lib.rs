@@ -34,7 +34,7 @@ pub mod work;
 pub use backend::{assignment, feed};
 pub use devices::{ceiling, device, learned, paths};
 pub use leadership::{cluster, in_charge};
-pub use orders::{food_safety, order, pizza, placing};
+pub use orders::{food_safety, order, pizza};
 pub use people::{access, audit, holds, incident};
 pub use schedule::limit;
 pub use state::{invariants, rows, table};

@@ -14,8 +14,8 @@ use crate::command::{NewOrder, Reply, Source};
 use crate::feed::News;
 use crate::ids::OrderId;
 use crate::message::{Denial, Message, OrderReason};
+use crate::order::archived_order;
 use crate::order::{Order, OrderStatus};
-use crate::placing::archived_order;
 use crate::rows::Archive;
 use crate::{Kitchen, Pizza, PizzaId, menu, orders};
 

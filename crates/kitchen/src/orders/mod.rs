@@ -16,7 +16,7 @@ pub use archive::{guests, status_index};
 pub(crate) use cooking::standstill;
 pub use cooking::{outage, stranded};
 pub use counter::{printing, reopening, sides};
-pub use intake::{changes, editing, numbering, placing};
+pub use intake::{changes, editing, numbering};
 
 // Entry points for other folders.
 pub(crate) use archive::retention::apply_retention_limits;
@@ -32,16 +32,18 @@ pub(crate) use counter::Counter;
 pub(crate) use counter::holding::{Holding, ask_about_held_pizzas, check_holding_decision, follow_holding_decision};
 pub(crate) use counter::late_hand_outs::measure_holding_age;
 pub(crate) use counter::sides::{finish_orders_without_pizzas, update_sides};
+pub(crate) use intake::cancelling::cancel_order;
 pub(crate) use intake::changes::change_order;
+pub(crate) use intake::closing::{abandon_order, fail_order, return_due_at, return_orders};
 pub(crate) use intake::days::review_day_start;
+pub(crate) use intake::handing_out::collect_order;
 pub(crate) use intake::identity::{cancel_or_remember, measure_age};
 pub(crate) use intake::later::{check_room, compute_installed_rate, review_scheduled_orders, time_assignment};
 pub(crate) use intake::numbering::{Numbering, set_business_day, turn_day};
-pub(crate) use intake::opening::{StoredHours, check_hours, list_orders_outside_hours, localize_hours, put_hours};
-pub(crate) use intake::placing::{
-    abandon_order, add_order, admit, cancel_order, collect_order, drain, fail_order, find_archived_by_number,
-    import_order, place_order, return_due_at, return_orders,
+pub(crate) use intake::opening::{
+    StoredHours, check_hours, drain, list_orders_outside_hours, localize_hours, put_hours,
 };
+pub(crate) use intake::placing::{add_order, admit, import_order, place_order};
 pub(crate) use intake::shops::{check_shop, find_order_owner};
 
 use std::collections::{BTreeMap, BTreeSet};

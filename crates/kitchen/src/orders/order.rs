@@ -1,4 +1,4 @@
-//! An order, its status, and the keys of its rows in the archive.
+//! An order, its status, and its rows in the archive.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,6 +8,7 @@ use crate::command::{NewOrder, Source};
 use crate::ids::{Millis, OrderId, PizzaId};
 use crate::message::{Message, OrderReason};
 use crate::pizza::{DiscardReason, Judgement, PastAttempt, Pizza, PizzaState};
+use crate::rows::{Archive, decode};
 
 /// Status of an order. An order is closed as READY, CANCELLED, FAILED or RETURNED. An archived order can still change from READY to
 /// COLLECTED and back. A READY order is opened again if one of its pizzas is remade or written off.
@@ -259,8 +260,19 @@ pub struct ArchivedOrder {
 impl ArchivedOrder {
     /// Decodes a row of the archive.
     pub fn read(bytes: &[u8]) -> Result<Self, String> {
-        crate::rows::decode(bytes)
+        decode(bytes)
     }
+}
+
+/// Reads an order from the archive. Panics if the row can't be decoded: only the folder `orders` writes such rows.
+pub fn archived_order(archive: &dyn Archive, id: &OrderId) -> Option<ArchivedOrder> {
+    let bytes = archive.get(&archive_key(id))?;
+    Some(decode(&bytes).expect("archived orders can be decoded"))
+}
+
+pub(crate) fn find_archived_by_number(archive: &dyn Archive, number: u64) -> Option<ArchivedOrder> {
+    let id = String::from_utf8(archive.get(&archive_number_key(number))?).ok()?;
+    archived_order(archive, &OrderId::try_from(id).ok()?)
 }
 
 /// Returns the archive key of an order.

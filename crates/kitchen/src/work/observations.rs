@@ -8,7 +8,7 @@ use super::gates;
 use crate::message::Denial;
 use crate::pizza::Judgement;
 use crate::{Action, Archive, DeviceId, Job, Kitchen, Millis, OrderStatus, Pizza, PizzaId, PizzaState, Question};
-use crate::{Refusal, Reply, Standing, Verdict, orders, people};
+use crate::{Refusal, Reply, Standing, Verdict, order, people};
 
 /// A camera's verdict on a pizza, given without an instruction.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -78,7 +78,7 @@ fn find_last_inspection(pizza: &Pizza) -> Job {
 /// Asks a person to take a rejected pizza off the counter if its order is already complete.
 fn recall_pizza(kitchen: &mut Kitchen, observation: &Observation, archive: &dyn Archive) -> Reply {
     let question = Question::RemoveFromCounter { pizza: observation.pizza };
-    let ended = orders::find_archived_by_number(archive, observation.pizza.order);
+    let ended = order::find_archived_by_number(archive, observation.pizza.order);
     let served = ended.filter(|ended| matches!(ended.order.status, OrderStatus::Ready | OrderStatus::Collected));
     let is_rejected = |pizza: &Pizza| {
         let job = observation.job.unwrap_or(Job::InspectFinish);

@@ -305,7 +305,7 @@ impl Simulation {
         let placed = &self.orders[order];
         let id = &placed.new.id;
         let it = &self.nodes[node];
-        let archived = brigade_kitchen::placing::archived_order(&it.archive, id);
+        let archived = brigade_kitchen::order::archived_order(&it.archive, id);
         let Some(archived) = archived else {
             return match (placed.acknowledged, it.kitchen.order(id)) {
                 (_, Some(open)) => Err(format!("order {id} never ended: {:?}", open.status)),

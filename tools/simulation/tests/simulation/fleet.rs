@@ -178,7 +178,7 @@ impl Simulation {
             let id = id.as_str().parse().expect("a valid order ID");
             // Staff can give up an overdue or stranded order before any of its pizzas has been started.
             let ended =
-                || brigade_kitchen::placing::archived_order(archive, &id).filter(was_started).map(|a| a.order.status);
+                || brigade_kitchen::order::archived_order(archive, &id).filter(was_started).map(|a| a.order.status);
             let here = kitchen.order(&id).map(|o| o.status).or_else(ended);
             if matches!(here, Some(OrderStatus::InProgress | OrderStatus::Ready | OrderStatus::Failed)) {
                 wrong = Some(format!("{id} was started in the other kitchen, but is {here:?} here"));

@@ -10,7 +10,7 @@ use crate::message::{Denial, Ending, Hint, OrderReason};
 use crate::order::RemakeRequest;
 use crate::orders::cooking::lifecycle;
 use crate::orders::counter::{self, holding, reopening};
-use crate::orders::intake::{changes, placing};
+use crate::orders::intake::{changes, closing, handing_out};
 use crate::{
     Archive, ArchivedOrder, Decision, DiscardReason, Incident, Item, Kitchen, OrderId, OrderStatus, PizzaId, Question,
     people,
@@ -104,7 +104,7 @@ pub(crate) fn follow_decision(
         changes::finish_order_change(kitchen, id, None);
         // The guest of an order that was not READY has yet to be called. Another doubt may also hold the order back.
         if waiting.order.status == OrderStatus::Ready {
-            drop(placing::collect_order(kitchen, id, archive));
+            drop(handing_out::collect_order(kitchen, id, archive));
         }
         return;
     }
@@ -123,7 +123,7 @@ pub(crate) fn follow_decision(
     }
     removed.iter().for_each(|pizza| discard_pizza(kitchen, id, *pizza, word));
     if !is_remade && sides.is_empty() && removed.len() == order.pizzas.len() {
-        return placing::end_order(kitchen, id, OrderStatus::Failed, Some(OrderReason::WrittenOff.into()));
+        return closing::end_order(kitchen, id, OrderStatus::Failed, Some(OrderReason::WrittenOff.into()));
     }
     changes::rewrite_items(kitchen, id, &sides, &removed, added);
     changes::finish_order_change(kitchen, id, None);

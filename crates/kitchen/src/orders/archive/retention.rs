@@ -5,8 +5,8 @@
 
 use super::status_index;
 use crate::food_safety;
+use crate::order::archived_order;
 use crate::order::{archive_key, archive_number_key, number_of};
-use crate::placing::archived_order;
 use crate::rows::{Row, decode, encode};
 use crate::{Archive, Kitchen, Order, OrderId, OrderStatus};
 

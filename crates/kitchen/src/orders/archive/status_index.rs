@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::orders::intake::placing::archived_order;
+use crate::order::archived_order;
 use crate::orders::order::{archive_number_key, number_of};
 use crate::table::{Table, owns_rows};
 use crate::{Archive, Kitchen, Order, OrderId, OrderStatus, Row};

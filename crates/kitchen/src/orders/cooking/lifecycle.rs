@@ -7,7 +7,7 @@ use crate::message::Ending;
 use crate::order::{DiscardedPizza, Order, Waiting};
 use crate::orders::allergies;
 use crate::orders::counter::holding;
-use crate::orders::intake::placing;
+use crate::orders::intake::{announcing, closing};
 use crate::pizza::{Custody, DiscardReason, Input, Pizza, PizzaState, advance};
 use crate::{Kitchen, devices, journal, menu, people, work};
 
@@ -101,8 +101,8 @@ pub(crate) fn apply_pizza_input(kitchen: &mut Kitchen, id: PizzaId, input: Input
     }
     kitchen.event(Event::PizzaChanged { pizza: id, order: order.clone(), from, to: next });
     match next {
-        PizzaState::Prepping => placing::begin_order(kitchen, &order),
-        PizzaState::Packed => placing::end_order_if_ready(kitchen, &order),
+        PizzaState::Prepping => announcing::begin_order(kitchen, &order),
+        PizzaState::Packed => closing::end_order_if_ready(kitchen, &order),
         _ => {}
     }
     true

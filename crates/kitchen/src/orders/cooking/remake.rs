@@ -7,11 +7,11 @@
 use super::lifecycle;
 use crate::ids::PizzaId;
 use crate::message::{Denial, Hint, OrderReason};
+use crate::order::find_archived_by_number;
 use crate::order::{OrderStatus, RemakeRequest};
 use crate::orders::counter::reopening;
-use crate::orders::intake::{changes, placing};
+use crate::orders::intake::{changes, closing};
 use crate::pizza::{DiscardReason, PizzaState};
-use crate::placing::find_archived_by_number;
 use crate::refusal::Refusal;
 use crate::rows::Archive;
 use crate::{Kitchen, Order, OrderId, Reply};
@@ -101,7 +101,7 @@ pub(in crate::orders) fn reject_pizzas(kitchen: &mut Kitchen, order: &OrderId, p
     }
     let Some(items) = kitchen.orders.get(order).filter(|_| !verdict.is_remade).map(Order::list_items) else { return };
     if items.len() == pizzas.len() {
-        return placing::end_order(kitchen, order, OrderStatus::Failed, Some(OrderReason::WrittenOff.into()));
+        return closing::end_order(kitchen, order, OrderStatus::Failed, Some(OrderReason::WrittenOff.into()));
     }
     changes::rewrite_items(kitchen, order, &items, &pizzas, Vec::new());
     changes::finish_order_change(kitchen, order, None);

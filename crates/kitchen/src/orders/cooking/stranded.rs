@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::message::{Ending, OrderReason};
-use crate::orders::intake::placing;
+use crate::orders::intake::closing;
 use crate::{
     Action, Kitchen, Millis, Misfit, OrderId, Pizza, PizzaState, Question, Recipe, RecipeId, devices, people, schedule,
 };
@@ -116,7 +116,7 @@ pub(crate) fn report_stranded_orders(kitchen: &mut Kitchen) {
 /// Fails the orders that an incident names. If more orders are stranded, the next incident names them.
 pub(crate) fn give_up_stranded_orders(kitchen: &mut Kitchen, stranded: &Stranded) {
     let why = OrderReason::NoOven { recipe: stranded.recipe.clone() };
-    stranded.orders.iter().for_each(|order| placing::fail_order(kitchen, order, why.clone()));
+    stranded.orders.iter().for_each(|order| closing::fail_order(kitchen, order, why.clone()));
 }
 
 /// Invariant: every queued pizza has an oven that could bake it, or an incident names its recipe.

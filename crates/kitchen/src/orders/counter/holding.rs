@@ -8,9 +8,10 @@ use super::{late_hand_outs, reopening};
 use crate::incident::Subject;
 use crate::message::{Denial, Ending};
 use crate::order::RemakeRequest;
+use crate::order::archived_order;
 use crate::orders::cooking::remake::{self, Verdict};
+use crate::orders::intake::handing_out;
 use crate::orders::intake::identity;
-use crate::orders::intake::placing::{self, archived_order};
 use crate::table::{Table, owns_rows};
 use crate::{
     Archive, Decision, DiscardReason, Kitchen, Millis, Order, OrderId, Pizza, PizzaId, Question, people, schedule,
@@ -162,7 +163,7 @@ pub(crate) fn follow_holding_decision(
     if *decision == Decision::HandOut {
         late_hand_outs::release_pizzas(kitchen, (order, pizzas), &word, archive);
         // An order that still waits for other pizzas stays open, and its packed pizzas stay in it.
-        return drop(placing::collect_order(kitchen, order, archive));
+        return drop(handing_out::collect_order(kitchen, order, archive));
     }
     if let Some(ready) = archived_order(archive, order).filter(|_| !kitchen.orders.contains(order)) {
         reopening::reopen_order(kitchen, ready);

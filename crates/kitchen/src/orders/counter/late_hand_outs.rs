@@ -45,7 +45,7 @@ pub(super) fn release_pizzas(
     word: &RemakeRequest,
     archive: &dyn Archive,
 ) {
-    let ready = crate::orders::intake::placing::archived_order(archive, id).filter(|_| !kitchen.orders.contains(id));
+    let ready = crate::order::archived_order(archive, id).filter(|_| !kitchen.orders.contains(id));
     let release = |pizza: &PizzaId| {
         let packed = match &ready {
             Some(ready) => find_packed(kitchen, &ready.order, ready.pizzas.iter().find(|own| own.id == *pizza)?),

@@ -13,8 +13,8 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::intake::placing::archived_order;
 use super::order::archive_key;
+use crate::order::archived_order;
 use crate::rows::{InMemory, decode, encode};
 use crate::table::{Table, owns_rows};
 use crate::{Archive, ArchivedOrder, Kitchen, Order, OrderId, OrderStatus, RecipeId, Row};

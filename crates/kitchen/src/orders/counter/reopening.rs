@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::message::{Denial, Hint};
 use crate::orders::cooking::{lifecycle, overdue};
-use crate::orders::intake::{changes, placing};
+use crate::orders::intake::{announcing, changes};
 use crate::orders::order::{Waiting, archive_key, archive_number_key};
 use crate::{ArchivedOrder, Kitchen, OrderStatus, PizzaId, Row};
 
@@ -55,7 +55,7 @@ pub(in crate::orders) fn reopen_order(kitchen: &mut Kitchen, mut ready: Archived
     order.delay.accepted_late_ms = order.measure_lateness(kitchen.now()).max(0) as u64;
     crate::orders::archive::status_index::move_order(kitchen, &order, Some(OrderStatus::Ready));
     overdue::watch_order(kitchen, &order);
-    placing::announce_order(kitchen, &order);
+    announcing::announce_order(kitchen, &order);
     kitchen.orders.insert(order);
     for mut pizza in pizzas {
         lifecycle::fill_pizza(kitchen, &mut pizza);

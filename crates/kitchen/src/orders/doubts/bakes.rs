@@ -6,7 +6,6 @@ use crate::order::RemakeRequest;
 use crate::orders::cooking::lifecycle;
 use crate::orders::cooking::remake::{self, Verdict as Rejection};
 use crate::orders::counter::reopening;
-use crate::orders::intake::placing;
 use crate::pizza::Judgement;
 use crate::{
     Archive, Decision, DiscardReason, Incident, Job, Kitchen, Millis, Order, OrderId, OrderStatus, Pizza, PizzaId,
@@ -88,7 +87,8 @@ pub(crate) fn remake_unconfirmed(kitchen: &mut Kitchen, pizza: PizzaId) {
 
 /// Remakes a pizza of a READY order that staff have taken from the counter.
 pub(crate) fn replace_rejected(kitchen: &mut Kitchen, pizza: PizzaId, word: RemakeRequest, archive: &dyn Archive) {
-    let closed = placing::find_archived_by_number(archive, pizza.order).filter(|_| kitchen.rules().settles_doubts());
+    let closed =
+        crate::order::find_archived_by_number(archive, pizza.order).filter(|_| kitchen.rules().settles_doubts());
     let ready = closed.filter(|own| own.order.status == OrderStatus::Ready && own.order.pizzas.contains(&pizza));
     let Some(ready) = ready.filter(|ready| reopening::check_reopening(kitchen, ready).is_ok()) else { return };
     let order = ready.order.id.clone();

@@ -2,7 +2,7 @@
 
 use super::{Doubt, bakes};
 use crate::orders::counter::{self, late_hand_outs};
-use crate::orders::intake::placing;
+use crate::orders::intake::closing;
 use crate::rows::InMemory;
 use crate::table::{Table, owns_rows};
 use crate::{ArchivedOrder, Kitchen, OrderId, OrderStatus};
@@ -31,7 +31,7 @@ pub(in crate::orders) fn finish_order(kitchen: &mut Kitchen, id: &OrderId) {
             order.pizzas.iter().for_each(|pizza| kitchen.attempts.note_on_counter(*pizza));
         }
         bakes::close_settled_questions(kitchen, id);
-        return placing::end_order(kitchen, id, OrderStatus::Ready, None);
+        return closing::end_order(kitchen, id, OrderStatus::Ready, None);
     }
     if !kitchen.waiting_orders.contains(id) {
         kitchen.waiting_orders.rows.insert(id.clone(), ());
@@ -46,7 +46,7 @@ pub(in crate::orders) fn finish_order(kitchen: &mut Kitchen, id: &OrderId) {
 pub(crate) fn review_waiting_orders(kitchen: &mut Kitchen) {
     for id in Vec::from_iter(kitchen.waiting_orders.keys().cloned()) {
         bakes::close_settled_questions(kitchen, &id);
-        placing::end_order_if_ready(kitchen, &id);
+        closing::end_order_if_ready(kitchen, &id);
         if !kitchen.orders.contains(&id) {
             kitchen.waiting_orders.rows.remove(&id);
         }

@@ -7,14 +7,14 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::editing::{self, Edit};
-use super::{identity, later, opening, placing};
+use super::{announcing, cancelling, closing, identity, later, opening, placing};
 use crate::feed::News;
 use crate::message::{Denial, Hint, Message, OrderReason};
 use crate::order::archive_key;
+use crate::order::archived_order;
 use crate::orders::cooking::lifecycle;
 use crate::orders::counter::{self, holding, sides};
 use crate::orders::{allergies, doubts};
-use crate::placing::archived_order;
 use crate::rows::encode;
 use crate::ticket::{OrderDetails, are_same_items};
 use crate::{
@@ -163,7 +163,7 @@ pub(in crate::orders) fn finish_order_change(kitchen: &mut Kitchen, id: &OrderId
     };
     kitchen.scratch.allergies.request_review(&order);
     report_items(kitchen, &order, refusal);
-    placing::end_order_if_ready(kitchen, id);
+    closing::end_order_if_ready(kitchen, id);
 }
 
 /// Reports the items, the details and the allergy of a backend's order.
@@ -263,7 +263,7 @@ fn cancel_pizza(kitchen: &mut Kitchen, order: &Order, pizza: PizzaId, archive: &
     let Some(current) = position.map(|at| order.pizzas[at]) else { return Ok(Reply::Unchanged) };
     check_open(order)?;
     if order.pizzas.len() == 1 && order.sides.is_empty() {
-        return placing::cancel_with_reason(kitchen, &order.id, OrderReason::LastPizzaCancelled.into(), archive);
+        return cancelling::cancel_with_reason(kitchen, &order.id, OrderReason::LastPizzaCancelled.into(), archive);
     }
     // If the cancelled pizza is already on the counter, staff must remove it, so that it is not handed over with the rest of the order.
     let is_on_counter = kitchen.pizzas.get(&current).is_some_and(|pizza| pizza.custody == Custody::Counter);
@@ -339,7 +339,7 @@ fn undo_collection(kitchen: &mut Kitchen, order: &Order, archive: &dyn Archive) 
     kitchen.scratch.archive.push(Row { key: archive_key(&order.id), value: Some(encode(&archived)) });
     let packed = archived.pizzas.iter().filter_map(|pizza| holding::describe_watched(kitchen, &archived.order, pizza));
     holding::watch_pizzas(kitchen, packed.collect::<Vec<_>>());
-    placing::announce_order(kitchen, &archived.order);
+    announcing::announce_order(kitchen, &archived.order);
     Ok(Reply::Done)
 }
 

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{placing, shops};
+use super::{cancelling, shops};
 use crate::message::Denial;
 use crate::table::{Table, owns_rows};
 use crate::ticket::{Content, EARLY_CANCELLATION_MS, EARLY_CANCELLATIONS_MAX, RETRY_MS, are_same_items};
@@ -60,7 +60,7 @@ pub(crate) fn cancel_or_remember(
     archive: &dyn Archive,
 ) -> Result<Reply, Denial> {
     if kitchen.orders.find_known(id, archive).is_some() {
-        return placing::cancel_order(kitchen, id, reason, archive);
+        return cancelling::cancel_order(kitchen, id, reason, archive);
     }
     let shop = shops::find_shop(entry);
     let (at, wall, reason) = (kitchen.now(), kitchen.wall(), reason.chars().take(200).collect());

@@ -1,12 +1,16 @@
-//! Accepts, numbers, changes and cancels orders. Start with `placing`.
+//! Accepts, numbers, changes, cancels, hands out and closes orders. Start with `placing`.
 
+pub(super) mod announcing;
+pub(super) mod cancelling;
 pub mod changes;
+pub(super) mod closing;
 pub(super) mod days;
 pub mod editing;
+pub(super) mod handing_out;
 pub(super) mod identity;
 pub(super) mod later;
 pub mod numbering;
 pub(super) mod opening;
-pub mod placing;
+pub(super) mod placing;
 pub(super) mod sales;
 pub(super) mod shops;

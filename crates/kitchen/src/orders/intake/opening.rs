@@ -6,7 +6,7 @@
 use brigade_types::booking::needs_working_kitchen;
 use brigade_types::hours::{Hours, Zone};
 
-use super::placing;
+use super::closing;
 use crate::message::{Denial, OrderReason, Violation};
 use crate::table::{Table, owns_rows};
 use crate::{Kitchen, Millis, Order, OrderId, OrderStatus, Refusal, Reply, Source};
@@ -38,7 +38,7 @@ pub(crate) fn put_hours(kitchen: &mut Kitchen, hours: Option<&Hours>) -> Result<
     crate::journal::note_hours(kitchen);
     let outside = list_orders_outside_hours(kitchen).filter(|order| order.is_returnable());
     for id in outside.map(|order| order.id.clone()).collect::<Vec<OrderId>>() {
-        placing::abandon_order(kitchen, &id, OrderStatus::Returned, OrderReason::Closed);
+        closing::abandon_order(kitchen, &id, OrderStatus::Returned, OrderReason::Closed);
     }
     Ok(Reply::Done)
 }
@@ -63,6 +63,15 @@ pub(crate) fn check_hours(kitchen: &Kitchen, source: Source, ready_wall: Option<
     hours
         .admit(placed_wall, ready_wall, wall)
         .map_err(|closed| Refusal::Closed { opens_wall: closed.opens_wall }.into())
+}
+
+/// Starts or ends draining. A draining kitchen accepts no new orders.
+pub(crate) fn drain(kitchen: &mut Kitchen, draining: bool) -> Result<Reply, Denial> {
+    if kitchen.orders.is_draining == draining {
+        return Ok(Reply::Unchanged);
+    }
+    kitchen.orders.is_draining = draining;
+    Ok(Reply::Done)
 }
 
 /// Refuses more work while the kitchen is draining. `due_in_ms` is given for an order for later.

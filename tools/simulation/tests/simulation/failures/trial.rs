@@ -2,7 +2,7 @@
 
 use brigade_device_sim::sim::{Faults, Place};
 use brigade_history::DeviceFact;
-use brigade_kitchen::{Action, Command, Millis, NewOrder, OrderStatus, PizzaState, placing};
+use brigade_kitchen::{Action, Command, Millis, NewOrder, OrderStatus, PizzaState, order};
 use brigade_protocol::Mode;
 
 use super::cases::{Breakdown, Case, Failure};
@@ -147,8 +147,7 @@ impl<'c> Trial<'c> {
         self.sim.judge();
         let archive = &self.sim.nodes[self.sim.in_charge().expect("a node is in charge")].archive;
         let is_ready = |placed: &&Placed| {
-            placing::archived_order(archive, &placed.new.id)
-                .is_some_and(|ended| ended.order.status == OrderStatus::Ready)
+            order::archived_order(archive, &placed.new.id).is_some_and(|ended| ended.order.status == OrderStatus::Ready)
         };
         if let Some(placed) = self.sim.orders.iter().find(|placed| !is_ready(placed)) {
             self.sim.fail(format!("order {} did not become ready", placed.new.id));
