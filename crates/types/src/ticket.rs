@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::Flaw;
 use crate::Millis;
+use crate::handover::Handover;
 use crate::item::Item;
 use crate::text::validate_text;
 
@@ -72,26 +73,42 @@ pub struct OrderDetails {
     pub promise_ms: Millis,
 }
 
-/// The fields that must match for a request to be treated as a retry of an order. `promise_ms` is excluded, because it is relative to the
-/// time of the request.
+/// The content of an order, as a retry must repeat it. `promise_ms` is excluded, because it is relative to the time of the request.
+///
+/// This type is never serialized. Commands, rows and messages each list these fields in an order of their own, which must not change.
 #[derive(Clone, Copy, Debug)]
-pub struct Content<'a> {
+pub struct OrderContent<'a> {
     pub items: &'a [Item],
     pub note: &'a str,
     pub priority: i8,
     pub ticket: &'a Ticket,
     pub ready_wall: Option<u64>,
+    pub handover: &'a Handover,
 }
 
-impl<'a> Content<'a> {
-    /// Returns the content with another note, other labels and another time.
-    pub fn with_details(self, details: &'a OrderDetails) -> Self {
-        Self { note: &details.note, ticket: &details.ticket, ready_wall: details.ready_wall, ..self }
+impl<'a> OrderContent<'a> {
+    /// Returns the name of the first field in which `retry` differs. A retry may arrive after an edit, so it may also have the items and
+    /// the details with which the order was placed. `age_ms` is the time since the order was placed.
+    pub fn find_difference(
+        self,
+        retry: OrderContent<'_>,
+        placed_items: Option<&'a [Item]>,
+        placed_details: Option<&'a OrderDetails>,
+        age_ms: Millis,
+    ) -> Option<&'static str> {
+        let items = placed_items.filter(|placed| are_same_items(placed, retry.items)).unwrap_or(self.items);
+        let present = Self { items, ..self };
+        let placed = placed_details.map_or(present, |OrderDetails { note, ticket, ready_wall, .. }| Self {
+            note,
+            ticket,
+            ready_wall: *ready_wall,
+            ..present
+        });
+        let field = placed.compare_fields(retry, age_ms).and(present.compare_fields(retry, age_ms));
+        field.or_else(|| self.handover.find_difference(retry.handover))
     }
 
-    /// Compares `retry` with the original order, and returns the name of the first field that differs. `age_ms` is the time since the order
-    /// was placed.
-    pub fn find_difference(&self, retry: &Content<'_>, age_ms: Millis) -> Option<&'static str> {
+    fn compare_fields(self, retry: OrderContent<'_>, age_ms: Millis) -> Option<&'static str> {
         let is_same_time = match (self.ready_wall, retry.ready_wall) {
             // A client may recompute a relative time such as "in two hours" when it retries. The requested time then shifts by however long
             // the client waited before retrying. Allow for this shift, and for rounding.

@@ -1,9 +1,11 @@
 //! Handles duplicate and out-of-order requests: retries, reused IDs, and cancellations that arrive before their orders.
 
 use brigade_protocol::Id;
-use brigade_types::ticket::{Content, RETRY_MS, Ticket, are_same_items};
+use brigade_types::handover::Handover;
+use brigade_types::ticket::{OrderContent, RETRY_MS, Ticket};
 
 use super::Orders;
+use super::changes::Amendment;
 use super::new_order::NewOrder;
 use super::refusals::{CancelError, PlaceError};
 use crate::store::{self, AuditEntry, Holder, OrderRow};
@@ -54,21 +56,18 @@ pub(crate) fn describe_cancellation(entry: &AuditEntry) -> String {
 fn find_difference(row: &OrderRow, retry: &NewOrder, age_ms: u64) -> Option<&'static str> {
     let erased = row.amendment.is_erased.then(|| brigade_types::personal::erase_guest(retry).ok()).flatten();
     let retry = erased.as_ref().unwrap_or(retry);
-    // The order may have been changed since it was placed, so also accept a retry that has the original items and details.
-    let placed = row.amendment.placed.as_ref().filter(|placed| are_same_items(placed, &retry.items));
     let tickets = (row.body.ticket(), retry.ticket());
-    let first = Content { items: placed.unwrap_or(&row.body.items), ..extract_content(&row.body, &tickets.0) };
-    let (original, again) = (row.amendment.placed_details.as_ref(), extract_content(retry, &tickets.1));
-    let differs_from_original =
-        |_: &&str| original.is_none_or(|o| first.with_details(o).find_difference(&again, age_ms).is_some());
-    let field = first.find_difference(&again, age_ms).filter(differs_from_original);
-    field
-        .or(row.amendment.handover.find_difference(&retry.to_handover()))
+    let Amendment { placed, placed_details, handover, .. } = &row.amendment;
+    let retry_handover = retry.to_handover();
+    let again = extract_content(retry, &tickets.1, &retry_handover);
+    extract_content(&row.body, &tickets.0, handover)
+        .find_difference(again, placed.as_deref(), placed_details.as_ref(), age_ms)
         .or((row.body.place != retry.place).then_some("place"))
         .or((row.body.kitchen != retry.kitchen).then_some("kitchen"))
         .or((!row.includes_allergy_of(retry)).then_some("avoid_allergens"))
 }
 
-fn extract_content<'a>(body: &'a NewOrder, ticket: &'a Ticket) -> Content<'a> {
-    Content { items: &body.items, note: &body.note, priority: body.priority, ticket, ready_wall: body.ready_wall() }
+fn extract_content<'a>(body: &'a NewOrder, ticket: &'a Ticket, handover: &'a Handover) -> OrderContent<'a> {
+    let NewOrder { items, note, priority, .. } = body;
+    OrderContent { items, note, priority: *priority, ticket, ready_wall: body.ready_wall(), handover }
 }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{cancelling, shops};
 use crate::message::Denial;
 use crate::table::{Table, owns_rows};
-use crate::ticket::{Content, EARLY_CANCELLATION_MS, EARLY_CANCELLATIONS_MAX, RETRY_MS, are_same_items};
+use crate::ticket::{EARLY_CANCELLATION_MS, EARLY_CANCELLATIONS_MAX, OrderContent, RETRY_MS};
 use crate::{Archive, Entry, Kitchen, Millis, NewOrder, Order, OrderId, Refusal, Reply};
 
 /// A cancellation that arrived before its order.
@@ -98,16 +98,10 @@ fn find_difference(known: &Order, new: &NewOrder, age_ms: Millis) -> Option<&'st
     if !is_edited && !known.allergy.includes(&new.allergy, &new.items) {
         return Some("avoid_allergens");
     }
-    // A retry may arrive after the order has been changed, so also accept the original items and details.
-    let present = known.list_items();
-    let items = known.changes.placed.as_ref().filter(|placed| are_same_items(placed, &new.items)).unwrap_or(&present);
-    let (note, ticket, priority) = (&known.note, &known.ticket, known.priority);
-    let current = Content { items, note, priority, ticket, ready_wall: known.ready_wall };
-    let placed = known.changes.placed_details.as_ref().map(|placed| current.with_details(placed));
-    let (items, note, ticket) = (&new.items, &new.note, &new.ticket);
-    let retry = Content { items, note, priority: new.priority, ticket, ready_wall: new.ready_wall };
-    current
-        .find_difference(&retry, age_ms)
-        .filter(|_| placed.is_none_or(|p| p.find_difference(&retry, age_ms).is_some()))
-        .or_else(|| known.handover.find_difference(&new.handover))
+    let Order { note, priority, ticket, ready_wall, handover, changes, .. } = known;
+    let items = &known.list_items();
+    let content = OrderContent { items, note, priority: *priority, ticket, ready_wall: *ready_wall, handover };
+    let NewOrder { items, note, priority, ticket, ready_wall, handover, .. } = new;
+    let retry = OrderContent { items, note, priority: *priority, ticket, ready_wall: *ready_wall, handover };
+    content.find_difference(retry, changes.placed.as_deref(), changes.placed_details.as_deref(), age_ms)
 }
