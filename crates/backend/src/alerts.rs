@@ -11,7 +11,7 @@ use brigade_protocol::health::KitchenProblem;
 use brigade_types::webhook::AlertLog;
 use brigade_web::Message;
 use brigade_web::webhook::alerts::{ALERTS, Alert, Outbox, Receiver, UPKEEP, convert_pause};
-use brigade_web::webhook::{Damper, ProblemList, Problems, Severity, dispatch};
+use brigade_web::webhook::{Damper, ProblemList, Problems, describe_upkeep, dispatch};
 
 use crate::Backend;
 use crate::store::{self, Error, Store};
@@ -109,11 +109,8 @@ impl Alerting {
     }
 
     fn list_failing_receivers(&self) -> Vec<KitchenProblem> {
-        let describe = |id: &String| {
-            let summary = Message::new("upkeep.receiver_fails").with("webhook", id);
-            Severity::Upkeep.describe_problem("upkeep.receiver_fails", id, summary)
-        };
-        self.logs.iter().filter(|(_, log)| log.is_failing()).map(|(id, _)| describe(id)).collect()
+        let failing = self.logs.iter().filter(|(_, log)| log.is_failing());
+        failing.map(|(id, _)| describe_upkeep(Message::new("upkeep.receiver_fails").with("webhook", id))).collect()
     }
 
     fn observe_kitchens(&mut self, present: &BTreeSet<Id>, now_ms: u64) -> BTreeSet<Id> {
@@ -174,8 +171,7 @@ fn list_problems(backups: &Status) -> Vec<KitchenProblem> {
         backups.copy_failure.as_ref().map(|_| Message::new("upkeep.office_copy")),
         backups.full_in_days.map(|days| Message::new("upkeep.office_disk").with("days", days + 1)),
     ];
-    let describe = |summary: Message| Severity::Upkeep.describe_problem(&summary.key.clone(), "", summary);
-    summaries.into_iter().flatten().map(describe).collect()
+    summaries.into_iter().flatten().map(describe_upkeep).collect()
 }
 
 /// Returns the message about the kitchens that have gone silent, or else about those that are back. Its state lists the kitchens that are

@@ -1,4 +1,4 @@
-//! The one list of what is wrong in a kitchen. The headline words it for staff. Alerts, `doctor` and head office get each problem in it.
+//! Lists what is wrong with the cooking. The headline words it for staff. Alerts, `doctor` and head office get each problem in it.
 
 use brigade_kitchen::Kitchen;
 use brigade_protocol::health::KitchenProblem;

@@ -8,6 +8,7 @@
 //! There are three layers. `routes` may use `middleware`, and both may use `state` and the other modules, but never the reverse.
 
 pub mod access;
+mod alerting;
 mod answer;
 mod extract;
 mod middleware;
@@ -49,7 +50,7 @@ impl Api {
         let api = Self::start(sources, status, whole.unzip());
         if let Some(upkeep) = api.0.upkeep.clone() {
             let api = api.clone();
-            Task::restartable("alerts", move || routes::alerting::follow(api.clone(), upkeep.clone())).spawn();
+            Task::restartable("alerts", move || alerting::follow(api.clone(), upkeep.clone())).spawn();
         }
         routes::build_router().layer(from_fn_with_state(api.clone(), middleware::edge::edge)).with_state(api)
     }

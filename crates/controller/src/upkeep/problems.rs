@@ -3,13 +3,15 @@
 
 use brigade_api::kitchen::upkeep::COPY_COMMAND;
 use brigade_kitchen::Kitchen;
+use brigade_protocol::health::KitchenProblem;
 use brigade_web::Message;
+use brigade_web::webhook::describe_upkeep;
 
 use super::{Member, Upkeep};
 
 impl Upkeep {
     /// The messages quote no command's output and no URL, because every viewer sees them.
-    pub fn list_problems(&self) -> Vec<Message> {
+    pub fn list_problems(&self) -> Vec<KitchenProblem> {
         let members = self.list_members();
         let mut problems: Vec<Message> = members.iter().flat_map(list_own_problems).collect();
         let has_copier = |member: &Member| !member.is_responding || member.report.settings.contains_key(COPY_COMMAND);
@@ -20,7 +22,7 @@ impl Upkeep {
         }
         problems.extend(self.node.with_kitchen(list_failing_receivers));
         problems.extend(self.list_upgrade_problems(&members));
-        problems
+        problems.into_iter().map(describe_upkeep).collect()
     }
 }
 

@@ -21,7 +21,7 @@ pub use brigade_types::webhook::Secret;
 pub use damper::Damper;
 pub use dispatch::{IN_FLIGHT_MAX, Job, Queue, dispatch, send_due};
 pub use message::sign_message;
-pub use problems::{ProblemList, Problems, Severity};
+pub use problems::{ProblemList, Problems, Severity, describe_upkeep};
 pub use sender::Sender;
 pub use services::{SERVICE_PREFIX, SERVICES};
 pub use targets::{Network, Options, TargetError};

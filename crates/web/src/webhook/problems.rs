@@ -53,6 +53,12 @@ impl Severity {
     }
 }
 
+/// Returns a problem that does not affect the cooking yet. The summary's key is its cause, and its node or webhook is its subject.
+pub fn describe_upkeep(summary: Message) -> KitchenProblem {
+    let subject = ["node", "webhook"].into_iter().find_map(|name| summary.values.get(name)).cloned();
+    Severity::Upkeep.describe_problem(&summary.key.clone(), &subject.unwrap_or_default(), summary)
+}
+
 /// Returns the text of this kind for a cause such as `question.refill`, or else for its family, `question`.
 pub(super) fn find_text(kind: &str, cause: &str, subject: &str) -> Option<Message> {
     let family = cause.split('.').next().unwrap_or_default();

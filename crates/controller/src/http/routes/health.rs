@@ -117,9 +117,9 @@ fn warnings(api: &Api, replica: &ReplicaFacts) -> Vec<String> {
     let cloned = replica.cloned_nodes.iter().map(|node| {
         format!("node {node} runs on two machines: run `brigade reset` on the copy, and let it join with a new code")
     });
-    let upkeep = api.0.upkeep.iter().flat_map(|upkeep| upkeep.list_problems());
+    let upkeep = api.0.upkeep.iter().flat_map(|upkeep| upkeep.list_problems()).map(|problem| problem.summary);
     // This route needs no token, so it names no webhook.
-    let upkeep = upkeep.filter(|problem| !problem.values.contains_key("webhook")).map(|problem| problem.to_english());
+    let upkeep = upkeep.filter(|summary| !summary.values.contains_key("webhook")).map(|summary| summary.text);
     warnings.into_iter().flatten().chain(outdated).chain(cloned).chain(upkeep).collect()
 }
 

@@ -1,7 +1,6 @@
 //! The table of routes, and their handlers.
 
 mod address;
-pub(super) mod alerting;
 mod alerts;
 mod allergies;
 mod audit;

@@ -3,6 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 
+use brigade_api::Message;
 use brigade_api::kitchen::upkeep::{BackupRequestView, BackupsView, NodeUpkeepView, TargetView};
 use brigade_net::clock::wall_ms;
 
@@ -61,7 +62,8 @@ pub(super) fn describe_backups(api: &Api) -> BackupsView {
         view.copy_lacks = copy.list_changes(&present);
         view.pizzas_since_copy = copy.count_later_work(&present);
     }
-    view.problems = upkeep.list_problems();
+    let summaries = upkeep.list_problems().into_iter().map(|problem| problem.summary);
+    view.problems = summaries.map(|summary| Message { key: summary.key, values: summary.values }).collect();
     view.nodes = members.into_iter().map(describe_member).collect();
     view
 }

@@ -1,5 +1,6 @@
 //! The state that all requests to one replica share. Nothing here knows a route or the middleware.
 
+pub mod health;
 pub(crate) mod neighbours;
 pub mod observation;
 mod past;

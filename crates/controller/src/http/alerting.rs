@@ -14,8 +14,8 @@ use brigade_net::files;
 use brigade_web::webhook::alerts::{ALERTS, Alert, Attempt, HEARTBEAT, Outbox, UPKEEP, convert_pause};
 use brigade_web::webhook::{ProblemList, dispatch};
 
-use super::health_report::follow_problems;
 use crate::http::state::Api;
+use crate::http::state::health::follow_problems;
 use crate::http::state::observation::{cut_off, is_under_control, observe};
 use crate::upkeep::Upkeep;
 use crate::upkeep::alerts::{list_rows, record_attempt, to_receiver};
@@ -26,7 +26,7 @@ const HEARTBEAT_MS: u64 = 60_000;
 const OWED: &str = "alert-owed";
 
 /// Runs until the API stops.
-pub(in crate::http) async fn follow(api: Api, upkeep: Arc<Upkeep>) {
+pub(super) async fn follow(api: Api, upkeep: Arc<Upkeep>) {
     let outbox = Outbox::default();
     let sending = dispatch(outbox.clone(), upkeep.sender.clone());
     let mut alerting = Alerting::new(api.clone(), outbox);
