@@ -13,12 +13,12 @@ use crate::store::{self, AuditEntry, Holder, KitchenRow, Mode, Registration, Rol
 use crate::{Backend, check_new_id};
 use brigade_api::backend::kitchen::{KitchenChanges, KitchenTokenView, NewKitchen};
 use brigade_protocol as protocol;
+use brigade_web::access::token::respond_with_secret;
 
 use brigade_web::{FieldError, Items};
 
 use super::extract::{Id, Json, Operator, require_root};
 use super::problems::{Kind, Problem};
-use super::tokens::NO_STORE;
 use super::views::{KitchenView, describe_kitchen};
 
 /// A registration, together with the fields that it sets or removes. `NewKitchen` alone can't tell null from an omitted field.
@@ -75,8 +75,7 @@ pub async fn put(
     let registration = Registration { id: id.clone(), name, place, mode, urls, api_token };
     if backend.kitchens.register_with(registration, changes, entry.clone()).await? && operator.is_root() {
         let token = backend.tokens.renew_token(&id, entry).await?;
-        return Ok((StatusCode::CREATED, NO_STORE, JsonBody(KitchenTokenView { kitchen: id.to_string(), token }))
-            .into_response());
+        return Ok(respond_with_secret(true, JsonBody(KitchenTokenView { kitchen: id.to_string(), token })));
     }
     Ok(JsonBody(view_kitchen(&backend, &id).await?).into_response())
 }
@@ -139,7 +138,7 @@ pub async fn renew_token(
     find(&backend, &id).await?;
     require_root(&operator)?;
     let token = backend.tokens.renew_token(&id, entry).await?;
-    Ok((NO_STORE, JsonBody(KitchenTokenView { kitchen: id.to_string(), token })).into_response())
+    Ok(respond_with_secret(false, JsonBody(KitchenTokenView { kitchen: id.to_string(), token })))
 }
 
 /// `POST /v1/kitchens/{id}/connection`: registers a kitchen that has a code from `brigade backend invite`, and returns its token.
@@ -160,7 +159,7 @@ pub async fn connect(
     Id(id): Id<protocol::Id>,
 ) -> Result<Response, Problem> {
     match backend.tokens.connect_kitchen((&caller.key(), &caller.holder), &id, entry).await {
-        Ok(token) => Ok((NO_STORE, JsonBody(KitchenTokenView { kitchen: id.to_string(), token })).into_response()),
+        Ok(token) => Ok(respond_with_secret(false, JsonBody(KitchenTokenView { kitchen: id.to_string(), token }))),
         Err(ConnectError::Token(error)) => Err(error.into()),
         Err(refusal) => Err(Problem::new(Kind::Forbidden, refusal)),
     }

@@ -1,14 +1,15 @@
 //! Endpoints to list, add and revoke tokens. The routes and fields are the same as in the kitchen's API.
 
 use axum::extract::State;
-use axum::http::{HeaderMap, StatusCode};
-use axum::response::{IntoResponse, Response};
+use axum::http::HeaderMap;
+use axum::response::Response;
 use axum::{Extension, Json as JsonBody};
 
 pub use brigade_api::backend::token::{AddedView, NewTokenBody, TokenRoleWord, TokenView, Tokens};
 use brigade_api::fields::Extensible::Known;
 use brigade_net::clock::wall_ms;
 use brigade_protocol as protocol;
+use brigade_web::access::token::respond_with_secret;
 use brigade_web::rfc3339;
 
 use crate::access::HOUR_MS;
@@ -17,9 +18,6 @@ use crate::{Backend, NewToken};
 
 use super::extract::{Id, Json, Operator, key_of, require_root};
 use super::problems::{Kind, Problem};
-
-/// Proxies and browsers must not store a response that contains a secret.
-pub const NO_STORE: [(&str, &str); 1] = [("cache-control", "no-store")];
 
 fn describe_token(row: TokenRow) -> TokenView {
     TokenView {
@@ -79,8 +77,7 @@ pub async fn add(
     };
     let new = NewToken { id: key_of(&headers)?, holder: Holder { role, name: body.name }, life_ms: body.life_ms };
     let (row, token) = backend.tokens.issue_token(new, body.group, entry).await?;
-    let status = if token.is_some() { StatusCode::CREATED } else { StatusCode::OK };
-    Ok((status, NO_STORE, JsonBody(AddedView { token, stored: describe_token(row) })).into_response())
+    Ok(respond_with_secret(token.is_some(), JsonBody(AddedView { token, stored: describe_token(row) })))
 }
 
 /// `DELETE /v1/tokens/{id}`: revokes a token, and closes its event streams.

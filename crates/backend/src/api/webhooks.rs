@@ -1,13 +1,13 @@
 //! Endpoints for webhooks and their delivery logs. The routes and fields are the same as in the kitchen's API.
 
 use axum::extract::State;
-use axum::http::StatusCode;
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use axum::{Extension, Json as JsonBody};
 
 use brigade_net::clock::wall_ms;
 use brigade_protocol::Id as IdText;
 use brigade_types::webhook::{Secret, Webhook};
+use brigade_web::access::token::respond_with_secret;
 use brigade_web::webhook::alerts::{Alert, HEARTBEAT, describe_failures, list_failures};
 use brigade_web::webhook::api::{
     DeliveryQuery, RedeliveryBody, WebhookBody, WebhookDeliveries, WebhookView, Webhooks, build_webhook,
@@ -19,7 +19,6 @@ use crate::{Backend, check_new_id};
 
 use super::extract::{Id, Json, MaybeJson, Operator, Query};
 use super::problems::{Kind, Problem};
-use super::tokens::NO_STORE;
 
 /// `GET /v1/webhooks`: lists the webhooks, without their secrets.
 #[utoipa::path(
@@ -82,8 +81,7 @@ pub async fn put(
         .write(move |c| Box::pin(store::put_webhook(c, webhook, body.rotate_secret, body.headers, entry)))
         .await?;
     let view = read_webhook(&backend, &id, Some(&generated)).await?;
-    let status = if view.secret.is_some() { StatusCode::CREATED } else { StatusCode::OK };
-    Ok((status, NO_STORE, view).into_response())
+    Ok(respond_with_secret(view.secret.is_some(), view))
 }
 
 /// `DELETE /v1/webhooks/{id}`: removes a webhook and its deliveries.

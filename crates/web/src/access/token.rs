@@ -1,5 +1,8 @@
 //! Generates, hashes and validates API tokens. A token has 256 random bits, so it is safe to use a fast hash function.
 
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
+
 use brigade_net::secret;
 
 pub use secret::{digest as hash, is_same};
@@ -42,6 +45,12 @@ pub fn check_lifetime(life_ms: Option<u64>) -> Result<(), Invalid> {
 pub fn format_actor(name: &str, claimed: Option<&str>) -> String {
     let claimed = claimed.map(str::trim).filter(|claimed| !claimed.is_empty() && *claimed != name);
     claimed.map_or_else(|| name.to_owned(), |claimed| format!("{name}: {claimed}"))
+}
+
+/// Returns a response that may contain a secret, so proxies and browsers must not store it. The status is 201 if `is_created`.
+pub fn respond_with_secret(is_created: bool, body: impl IntoResponse) -> Response {
+    let status = if is_created { StatusCode::CREATED } else { StatusCode::OK };
+    (status, [(header::CACHE_CONTROL, "no-store")], body).into_response()
 }
 
 #[cfg(test)]

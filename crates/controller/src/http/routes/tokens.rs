@@ -2,14 +2,14 @@
 
 use axum::Json as JsonBody;
 use axum::extract::State;
-use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
-use axum::response::{IntoResponse, Response};
+use axum::http::HeaderMap;
+use axum::response::Response;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use brigade_kitchen::{Command, Millis, NewToken, Reply, Role, TokenId};
 use brigade_net::clock::wall_ms;
-use brigade_web::access::token::{check_lifetime, check_name};
+use brigade_web::access::token::{check_lifetime, check_name, respond_with_secret};
 
 use crate::http::access::{self, Caller, Mode};
 use crate::http::answer::Answer;
@@ -107,12 +107,7 @@ pub async fn add(
     let is_added = reply == Reply::Done;
     let kept = api.read_now(|kitchen, _| kitchen.token(&id).map(|t| describe_token(t, wall_ms())));
     let kept = kept.or(|| brigade_kitchen::Refusal::UnknownToken { token: id.clone() }.into())?;
-    let mut answer = kept.map(|kept| AddedView { token: is_added.then_some(token), kept });
-    answer.status = if is_added { StatusCode::CREATED } else { StatusCode::OK };
-    let mut response = answer.into_response();
-    // Proxies and browsers must not store the secret.
-    response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    Ok(response)
+    Ok(respond_with_secret(is_added, kept.map(|kept| AddedView { token: is_added.then_some(token), kept })))
 }
 
 /// `DELETE /v1/tokens/{id}`: revokes an API token.

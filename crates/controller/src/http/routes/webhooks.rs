@@ -3,12 +3,12 @@
 use std::cmp::Reverse;
 
 use axum::extract::State;
-use axum::http::{StatusCode, header};
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 
 use brigade_kitchen::webhooks::{DeliveryState, Secret, WebhookChange, render_delivery};
 use brigade_kitchen::{AuditContext, Command};
 use brigade_protocol::Id as IdText;
+use brigade_web::access::token::respond_with_secret;
 use brigade_web::webhook::api::{
     DeliveryQuery, RedeliveryBody, WebhookBody, WebhookDeliveries, WebhookView, Webhooks, build_webhook,
     build_webhook_view, describe_change, describe_delivery,
@@ -72,8 +72,7 @@ pub async fn put(
     };
     api.write(asked, Command::ChangeWebhook(change)).await?;
     let answer = read_webhook(&api, &id, Some(&generated))?;
-    let status = if answer.body.secret.is_some() { StatusCode::CREATED } else { StatusCode::OK };
-    Ok((status, [(header::CACHE_CONTROL, "no-store")], answer).into_response())
+    Ok(respond_with_secret(answer.body.secret.is_some(), answer))
 }
 
 /// `DELETE /v1/webhooks/{id}`: removes a webhook and its deliveries.
