@@ -5,11 +5,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use brigade_api::Message;
 use brigade_net::backups::Status;
 use brigade_protocol::Id;
 use brigade_protocol::health::KitchenProblem;
 use brigade_types::webhook::AlertLog;
-use brigade_web::Message;
 use brigade_web::webhook::alerts::{ALERTS, Alert, Outbox, Receiver, UPKEEP, convert_pause};
 use brigade_web::webhook::{Damper, ProblemList, Problems, describe_upkeep, dispatch};
 

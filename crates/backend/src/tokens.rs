@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
+use brigade_api::FieldError;
 use brigade_net::clock::wall_ms;
 use brigade_protocol::Id;
-use brigade_web::FieldError;
 use brigade_web::access::token;
 
 use super::input::{ReservedId, check_new_id};

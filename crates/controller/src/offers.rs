@@ -79,7 +79,7 @@ fn build_offer(kitchen: &Kitchen, recipe: &Recipe, reserved: &Amounts) -> Offer 
 
 pub fn describe_sold_out(article: &Article, mark: Option<Mark>) -> SoldOut {
     let (kind, id) = article.split();
-    let until = mark.and_then(|mark| mark.until_wall).map(brigade_web::rfc3339);
+    let until = mark.and_then(|mark| mark.until_wall).map(brigade_api::rfc3339);
     SoldOut { kind: kind.to_owned(), id: id.to_owned(), marked: mark.is_some(), until, no_oven: None }
 }
 

@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use futures::future::join_all;
 use serde_json::{Value, json};
 
-use brigade_web::rfc3339;
+use brigade_api::rfc3339;
 
 use super::cluster::members;
 use super::table::table;

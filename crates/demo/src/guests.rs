@@ -5,8 +5,8 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
+use brigade_api::parse_rfc3339;
 use brigade_net::clock::wall_ms;
-use brigade_web::parse_rfc3339;
 
 use super::kitchen::Kitchen;
 

@@ -10,9 +10,9 @@ use jiff::civil::Date;
 use serde_json::{Value, json};
 
 use brigade_api::kitchen::report::ReportVolume;
+use brigade_api::parse_rfc3339;
 use brigade_kitchen::Millis;
 use brigade_simulate::time_of_day::HOUR_MS;
-use brigade_web::parse_rfc3339;
 
 use super::control::{Problem, report_failure};
 use super::kitchen::Kitchen;

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use serde_json::{Value, json};
 
+use brigade_api::rfc3339;
 use brigade_controller::config::Config;
 use brigade_controller::node;
 use brigade_controller::node::backups::file_name;
@@ -17,7 +18,6 @@ use brigade_kitchen::Token;
 use brigade_net::clock::wall_ms;
 use brigade_net::files;
 use brigade_replica::backup;
-use brigade_web::rfc3339;
 
 #[derive(Clone, Debug, Args)]
 pub struct Backup {

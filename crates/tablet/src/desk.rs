@@ -9,10 +9,10 @@ use tokio::sync::watch;
 
 use super::station::{Reason, holds_after, reasons};
 use super::tickets::Tickets;
+use brigade_api::Message;
 use brigade_device::session::OpenTask;
 use brigade_device::{DeviceEvent, End};
 use brigade_protocol::{Action, Attempt, Id, Millis, TaskStart, TaskState, Verdict};
-use brigade_web::Message;
 
 /// If the page does not poll for this long, the person is considered away: the page was closed or the tablet is off.
 pub const AWAY_MS: Millis = 8_000;

@@ -5,9 +5,9 @@ use serde_json::{Value, json};
 
 use super::desk::{Desk, Light, Presence};
 use super::station::{Reason, Station, reasons};
+use brigade_api::Message;
 use brigade_protocol::item::Choice;
 use brigade_protocol::{Action, Millis, Params, TaskStart, TaskState};
-use brigade_web::Message;
 
 /// The device's identity and station.
 #[derive(Clone, Debug, Serialize)]

@@ -8,9 +8,9 @@ use serde::{Deserialize, Serialize};
 use sha2::Sha256;
 use utoipa::{IntoParams, ToSchema};
 
-use crate::Fault;
+use brigade_api::backend::order::Failure;
 
-pub use brigade_api::backend::order::Failure;
+use crate::Fault;
 
 /// Maximum length of a link's base URL (`base`), in bytes. A longer link would make the QR code too dense for a phone to scan.
 const BASE_BYTES_MAX: usize = 200;

@@ -1,5 +1,4 @@
-//! Shared code for all HTTP APIs in this project: the server with its limits, problem documents, strict JSON parsing, timestamp
-//! formatting, and webhooks.
+//! Shared code for all HTTP APIs in this project: the server with its limits, problem documents, strict JSON parsing, and webhooks.
 //!
 //! This crate does not depend on the kitchen or the main backend. The controller's `http` module and the backend use it.
 
@@ -27,10 +26,8 @@ mod shop_description;
 mod stream;
 pub mod telemetry;
 pub mod ticket;
-pub mod timestamp;
 pub mod webhook;
 
-pub use brigade_api::{FieldError, Items, Message, parse_rfc3339, rfc3339};
 pub use describe::{Conventions, Header, Shape, complete, stream_message};
 pub use extract::{Fault, bearer, last_event_id, page_limit, parse_json};
 pub use host::is_allowed_host;
@@ -39,4 +36,3 @@ pub use proxy::{is_listed_origin, locate_order};
 pub use serve::{Limits, Peer, StayConnected, serve, serve_with};
 pub use shop_description::select_description;
 pub use stream::{IDLE, event_stream};
-pub use timestamp::Timestamp;

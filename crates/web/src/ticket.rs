@@ -3,12 +3,11 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use brigade_api::kitchen::order::{ItemAllergens, LineView};
 use brigade_types::Item;
 use brigade_types::allergens::{Allergy, Conflict};
 
 use crate::guest::GuestView;
-
-pub use brigade_api::kitchen::order::{ItemAllergens, LineView};
 
 /// An order's progress and its ticket, so that the guest can notice a mistake.
 #[derive(Clone, Debug, Serialize, ToSchema)]

@@ -13,12 +13,12 @@ fn replay_uses_kitchen_time_zone_and_preserves_order_sequence() {
         assert_eq!(ended.code(), 0, "{}", ended.stderr);
         (serde_json::from_str::<Value>(&ended.stdout).unwrap(), ended.stderr)
     };
-    let placed_ms = brigade::web::parse_rfc3339(placed.body["placed_at"].as_str().unwrap()).unwrap();
+    let placed_ms = brigade_api::parse_rfc3339(placed.body["placed_at"].as_str().unwrap()).unwrap();
     kitchen.order("b");
     let (all, stderr) = simulate(&[]);
     assert!(stderr.contains("To override it, use --line"), "a kitchen without devices has no line: {stderr}");
     assert_eq!([0, 1].map(|n| all["runs"][0]["order_results"][n]["pizzas"].as_u64()), [Some(2), Some(1)]);
-    let local = brigade::web::rfc3339(placed_ms + 9 * 3_600_000);
+    let local = brigade_api::rfc3339(placed_ms + 9 * 3_600_000);
     let (day, _) = simulate(&["--day", &local[..10]]);
     let about = day["about"]["orders"].as_str().unwrap();
     assert!(about.ends_with(&format!("{} from {} (Asia/Tokyo)", &local[..10], &local[11..16])), "{about}");

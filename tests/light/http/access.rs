@@ -237,7 +237,7 @@ async fn token_usage_is_recorded_at_most_hourly() {
     }
     assert!(log(&kitchen) <= noted + 1, "using the token must add at most one more log entry");
     let listed = get(&kitchen, 1, ADMIN, "/v1/tokens").await.expect(StatusCode::OK);
-    let shown = brigade::web::rfc3339(hour * 3_600_000);
+    let shown = brigade_api::rfc3339(hour * 3_600_000);
     assert_eq!(listed["items"][0]["last_used"], shown);
     assert!(shown.ends_with(":00:00.000Z"), "{shown}");
 }

@@ -1,8 +1,8 @@
 //! Tests opening hours and the edits of orders, over HTTP and on the command line.
 
 use brigade::clock::wall_ms;
-use brigade::web::{parse_rfc3339, rfc3339};
 use brigade_api::hours::HoursBody;
+use brigade_api::{parse_rfc3339, rfc3339};
 use brigade_controller::config::SiteConfig;
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};

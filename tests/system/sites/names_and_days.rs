@@ -1,7 +1,7 @@
 //! Tests the `[site]` section: the title and the business day.
 
 use brigade::config::SiteConfig;
-use brigade::web::{parse_rfc3339, rfc3339};
+use brigade_api::{parse_rfc3339, rfc3339};
 
 use crate::sites::process::{Kitchen, Node, brigade, run};
 

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use axum::http::{HeaderMap, StatusCode};
 use base64::prelude::{BASE64_STANDARD, Engine};
-use brigade_web::webhook::{Options, Secret, sign_message};
+use brigade_types::webhook::Secret;
+use brigade_web::webhook::{Options, sign_message};
 use serde_json::Value;
 use tokio::sync::watch;
 

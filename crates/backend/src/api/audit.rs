@@ -7,8 +7,8 @@ use utoipa::IntoParams;
 
 pub use brigade_api::backend::audit::{AuditOutcomeWord, AuditPage, AuditView};
 use brigade_api::fields::Extensible::Known;
-use brigade_web::timestamp::Moment;
-use brigade_web::{page_limit, rfc3339};
+use brigade_api::{Moment, rfc3339};
+use brigade_web::page_limit;
 
 use crate::Backend;
 use crate::store::{AuditEntry, AuditFilter, AuditRow};

@@ -12,7 +12,8 @@ use crate::Backend;
 use crate::store::{self, AuditEntry, EscalationFilter};
 use brigade_net::clock::wall_ms;
 
-use brigade_web::{Items, page_limit};
+use brigade_api::Items;
+use brigade_web::page_limit;
 
 use super::extract::{Id, MaybeJson, Operator, Query};
 use super::problems::{Kind, Problem};

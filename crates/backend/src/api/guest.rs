@@ -6,13 +6,14 @@ use axum::http::header;
 use axum::response::IntoResponse;
 use tokio::sync::Semaphore;
 
+use brigade_api::kitchen::order::{ItemAllergens, LineView};
+use brigade_api::rfc3339;
 use brigade_protocol as protocol;
 use brigade_protocol::exchange::Step;
 use brigade_protocol::ids::OptionId;
 use brigade_protocol::offer::OptionOffer;
 use brigade_web::guest::{GuestLink, GuestQuery, GuestView, LinkQuery, Stage, Subject};
-use brigade_web::rfc3339;
-use brigade_web::ticket::{GuestTicket, ItemAllergens, LineView};
+use brigade_web::ticket::GuestTicket;
 
 use super::extract::{Client, Id, Query};
 use super::orders::{find, unknown};

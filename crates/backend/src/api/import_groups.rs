@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
 
+use brigade_api::{FieldError, Items, rfc3339};
 use brigade_types::text::is_control;
-use brigade_web::{FieldError, Items, rfc3339};
 
 use super::extract::{Json, Operator};
 use super::problems::Problem;

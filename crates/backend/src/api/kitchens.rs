@@ -15,7 +15,7 @@ use brigade_api::backend::kitchen::{KitchenChanges, KitchenTokenView, NewKitchen
 use brigade_protocol as protocol;
 use brigade_web::access::token::respond_with_secret;
 
-use brigade_web::{FieldError, Items};
+use brigade_api::{FieldError, Items};
 
 use super::extract::{Id, Json, Operator, require_root};
 use super::problems::{Kind, Problem};

@@ -12,10 +12,10 @@ use crate::Backend;
 use crate::access::Caller;
 use crate::orders::order::State as OrderState;
 use crate::store::{OrderFilter, OrderRow};
+use brigade_api::Moment;
 use brigade_protocol as protocol;
 use brigade_web::page_limit;
 use brigade_web::search::Search;
-use brigade_web::timestamp::Moment;
 
 use super::extract::{Client, Query};
 use super::problems::{Kind, Problem};

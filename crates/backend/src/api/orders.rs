@@ -277,7 +277,7 @@ pub async fn quote(
     // An order for later is not made before its time.
     let due_in_ms = body.ready_wall().map_or(0, |ready_wall| ready_wall.saturating_sub(wall));
     (numbers.ready_p50_ms, numbers.ready_ms) = (numbers.ready_p50_ms.max(due_in_ms), numbers.ready_ms.max(due_in_ms));
-    let from_now = |ms| brigade_web::rfc3339(wall.saturating_add(ms));
+    let from_now = |ms| brigade_api::rfc3339(wall.saturating_add(ms));
     let quote = QuoteView {
         kitchen: choice.kitchen.to_string(),
         ready_in_p50_ms: numbers.ready_p50_ms,

@@ -8,8 +8,9 @@ use serde_json::json;
 use crate::configuration::ConfigurationError;
 use crate::exchange::ExchangeError;
 use crate::{CancelError, ChangeError, Error, Overloaded, PlaceError, RegisterError, ReservedId, TokenError};
+use brigade_api::FieldError;
 use brigade_web::access::Denial;
-use brigade_web::{FieldError, problems};
+use brigade_web::problems;
 
 problems! {
     /// The body is not valid JSON.
@@ -181,7 +182,7 @@ impl From<PlaceError> for Problem {
             }
             PlaceError::OutOfReach => Self::new(Kind::OutOfReach, detail).with("field", "place"),
             PlaceError::Closed { opens_wall } => {
-                Self::new(Kind::KitchenClosed, detail).with("opens_at", opens_wall.map(brigade_web::rfc3339))
+                Self::new(Kind::KitchenClosed, detail).with("opens_at", opens_wall.map(brigade_api::rfc3339))
             }
             PlaceError::AllergenConflict(named) => Self::new(Kind::AllergenConflict, detail)
                 .with("conflicts", serde_json::json!(crate::orders::refusals::parse_conflicts(&named))),

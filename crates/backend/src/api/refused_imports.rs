@@ -8,9 +8,9 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 use brigade_api::backend::import::RefusedImportView;
+use brigade_api::{Items, rfc3339};
 use brigade_protocol as protocol;
 use brigade_protocol::allergens::Conflict;
-use brigade_web::{Items, rfc3339};
 
 use super::extract::{Id, MaybeJson, Operator};
 use super::imports::{Arrival, PROBLEMS, receive, write_status};

@@ -6,10 +6,10 @@ use axum::{Extension, Json as JsonBody};
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use brigade_api::Items;
 use brigade_api::backend::rollout::{PreviewView, ReleaseBody, RolloutBody, RolloutView};
 use brigade_api::menu::MenuFinding;
 use brigade_protocol as protocol;
-use brigade_web::Items;
 
 use super::extract::{Id, Json, MaybeJson, Operator};
 use super::problems::{Kind, Problem};

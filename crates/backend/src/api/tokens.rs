@@ -7,10 +7,10 @@ use axum::{Extension, Json as JsonBody};
 
 pub use brigade_api::backend::token::{AddedView, NewTokenBody, TokenRoleWord, TokenView, Tokens};
 use brigade_api::fields::Extensible::Known;
+use brigade_api::rfc3339;
 use brigade_net::clock::wall_ms;
 use brigade_protocol as protocol;
 use brigade_web::access::token::respond_with_secret;
-use brigade_web::rfc3339;
 
 use crate::access::HOUR_MS;
 use crate::store::{AuditEntry, Holder, Role, TokenRow};

@@ -11,9 +11,9 @@ use brigade_api::allergy::AllergyView;
 pub use brigade_api::backend::order::{OrderPage, OrderView, RevisionView};
 use brigade_api::fields::Extensible::Known;
 use brigade_api::hours::HoursView;
+use brigade_api::rfc3339;
 use brigade_protocol::Id;
 use brigade_protocol::exchange::Report;
-use brigade_web::rfc3339;
 
 pub use brigade_api::backend::kitchen::KitchenView;
 pub use brigade_api::backend::operation::{EscalationView, LogLineView};

@@ -4,15 +4,13 @@ use axum::extract::State;
 use axum::response::Response;
 use axum::{Extension, Json as JsonBody};
 
+use brigade_api::webhook::{RedeliveryBody, WebhookBody, WebhookDeliveries, WebhookView, Webhooks};
 use brigade_net::clock::wall_ms;
 use brigade_protocol::Id as IdText;
 use brigade_types::webhook::{Secret, Webhook};
 use brigade_web::access::token::respond_with_secret;
 use brigade_web::webhook::alerts::{Alert, HEARTBEAT, describe_failures, list_failures};
-use brigade_web::webhook::api::{
-    DeliveryQuery, RedeliveryBody, WebhookBody, WebhookDeliveries, WebhookView, Webhooks, build_webhook,
-    build_webhook_view, describe_change, describe_delivery,
-};
+use brigade_web::webhook::api::{DeliveryQuery, build_webhook, build_webhook_view, describe_change, describe_delivery};
 
 use crate::store::{self, AuditEntry};
 use crate::{Backend, check_new_id};

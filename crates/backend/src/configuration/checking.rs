@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
+use brigade_api::FieldError;
 use brigade_api::backend::rollout::RolloutState;
 use brigade_kitchen::backend::configuration::{Fault, read_recipe, read_settings};
 use brigade_kitchen::dish::Price;
 use brigade_kitchen::{Rules, Settings};
 use brigade_protocol::Id;
-use brigade_web::FieldError;
 
 use super::Document;
 use super::editor::Configurations;

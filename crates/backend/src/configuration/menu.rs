@@ -2,15 +2,14 @@
 
 use serde_json::Value;
 
-use brigade_api::Message;
 use brigade_api::backend::rollout::RolloutBody;
 use brigade_api::menu::{MenuDocumentBody, MenuFinding};
 use brigade_api::menu_reading::ImportPreview;
+use brigade_api::{FieldError, Message};
 use brigade_kitchen::backend::configuration::read_recipe;
 use brigade_kitchen::{Recipe, RecipeId};
 use brigade_menu::{Menu, Review, collect_menu, describe_recipe};
 use brigade_protocol::Id;
-use brigade_web::FieldError;
 use brigade_web::menu::convert;
 
 use super::editor::Configurations;

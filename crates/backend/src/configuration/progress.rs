@@ -5,7 +5,7 @@ use brigade_api::backend::rollout::{
 };
 use brigade_api::fields::Extensible::Known;
 use brigade_api::menu::MenuFinding;
-use brigade_web::{FieldError, rfc3339};
+use brigade_api::{FieldError, rfc3339};
 
 use super::ConfigurationError;
 use super::checking::{check_entries, check_size};

@@ -1,10 +1,10 @@
 //! Keeps the whole menus that kitchens serve. A kitchen in pull mode sends its menu, and the poller fetches that of any other.
 
+use brigade_api::FieldError;
 use brigade_api::menu::MenuDocument;
 use brigade_menu::{Menu, encode_without_prices, expand_menu};
 use brigade_protocol::Id;
 use brigade_protocol::exchange::Report;
-use brigade_web::FieldError;
 use brigade_web::menu::convert;
 
 use super::ConfigurationError;

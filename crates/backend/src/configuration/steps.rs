@@ -1,8 +1,8 @@
 //! Starts, releases and rolls back rollouts. Each step is one transaction, which holds the lock on all configurations.
 
+use brigade_api::FieldError;
 use brigade_api::backend::rollout::{ReleaseBody, RolloutBody, RolloutState};
 use brigade_protocol::Id;
-use brigade_web::FieldError;
 
 use super::ConfigurationError;
 use super::editor::Configurations;

@@ -71,7 +71,7 @@ fn describe_refusal(wall: u64) -> KitchenHealth {
         cause: CAUSE.to_owned(),
         subject: String::new(),
         level: Severity::Alarm.as_str().to_owned(),
-        since: brigade_web::rfc3339(wall),
+        since: brigade_api::rfc3339(wall),
         summary: say("problem", "The kitchen's software is too old, so it gets no orders from head office.".to_owned()),
         cure: say("cure", format!("Upgrade the kitchen to rules version {} or later.", Rules::OLDEST)),
     };

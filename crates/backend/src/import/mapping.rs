@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use brigade_api::Timestamp;
 use brigade_types::Millis;
 use brigade_types::allergens::Allergy;
 use brigade_types::allergens::words::find_named;
@@ -14,7 +15,6 @@ use brigade_types::handover::{Destination, PHONE_CHARS_MAX, TABLE_CHARS_MAX};
 use brigade_types::ids::{OptionId, RecipeId};
 use brigade_types::item::{Choice, NOTE_CHARS_MAX};
 use brigade_types::text::{clean_line, is_control};
-use brigade_web::Timestamp;
 
 use super::line::Line;
 use super::{Catalogue, Group, ImportError, Intent, Statuses, refuse};

@@ -143,7 +143,7 @@ fn read_part<T: DeserializeOwned>(part: &Value, path: &str) -> Result<T, ImportE
 /// Reads an optional time. An empty text is none.
 fn read_time(object: &Value, field: &str) -> Result<Option<u64>, ImportError> {
     let time = object.get(field).filter(|time| *time != "").unwrap_or(&Value::Null);
-    Ok(read_part::<Option<brigade_web::Timestamp>>(time, field)?.map(|time| time.0))
+    Ok(read_part::<Option<brigade_api::Timestamp>>(time, field)?.map(|time| time.0))
 }
 
 /// Reads a text or a number. Anything else is none, because an order must not be refused for a detail.

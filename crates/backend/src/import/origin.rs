@@ -23,7 +23,7 @@ pub fn read_origin(platform: Platform, payload: &Value) -> Origin {
     let (location, revision) = (&order[location], &order[revision]);
     Origin {
         location: location.as_str().map(str::to_owned).or_else(|| location.as_u64().map(|id| id.to_string())),
-        revision: revision.as_u64().or_else(|| brigade_web::parse_rfc3339(revision.as_str()?)),
+        revision: revision.as_u64().or_else(|| brigade_api::parse_rfc3339(revision.as_str()?)),
     }
 }
 

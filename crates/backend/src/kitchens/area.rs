@@ -5,7 +5,7 @@ use geojson::{GeoJson, Geometry, GeometryValue, PolygonType, Position};
 use serde::Deserialize;
 use serde_json::Value;
 
-use brigade_web::FieldError;
+use brigade_api::FieldError;
 
 use crate::orders::new_order::Place;
 

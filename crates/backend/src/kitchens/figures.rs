@@ -5,12 +5,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use brigade_api::backend::overview::{Figures, KitchenResults};
+use brigade_api::rfc3339;
 use brigade_protocol::Id;
 use brigade_protocol::exchange::Report;
 use brigade_protocol::statistics::LatestDay;
 use brigade_types::figures::DayFigures;
 use brigade_types::hours::DAY_MS;
-use brigade_web::rfc3339;
 
 use crate::store::{self, Error, Store, Tally};
 

@@ -18,8 +18,8 @@ use std::sync::Arc;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 
+use brigade_api::FieldError;
 use brigade_protocol::Id;
-use brigade_web::FieldError;
 
 use crate::core::Core;
 use crate::signals::ChangeSignals;

@@ -11,9 +11,9 @@ use brigade_api::backend::overview::{
 };
 use brigade_api::fields::Extensible::Known;
 use brigade_api::kitchen::headline::Level;
+use brigade_api::rfc3339;
 use brigade_protocol::Id;
 use brigade_protocol::overview::{Overview, Sentence};
-use brigade_web::rfc3339;
 use brigade_web::webhook::Severity;
 
 use super::Kitchens;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use brigade_api::FieldError;
 use brigade_api::backend::kitchen::KitchenChanges;
 use brigade_protocol::Id;
-use brigade_web::FieldError;
 
 use super::Kitchens;
 use super::area::Area;

@@ -3,11 +3,11 @@
 //! The database may have no row, an outdated one, or a new one from a shop that has sent the order again. Work that has begun always wins
 //! over work that has not.
 
+use brigade_api::Timestamp;
 use brigade_protocol::exchange::Held;
 use brigade_protocol::recall::RecalledOrder;
 use brigade_protocol::{Id, item};
 use brigade_types::ticket::{OrderDetails, Ticket, are_same_items};
-use brigade_web::Timestamp;
 
 use super::Orders;
 use super::merging::{merge_content, read_details};

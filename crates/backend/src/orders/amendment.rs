@@ -3,13 +3,13 @@
 
 use std::collections::BTreeSet;
 
+use brigade_api::Timestamp;
 use brigade_protocol::allergens::{Allergy, Conflict};
 use brigade_protocol::dish::{Allergens, Price};
 use brigade_protocol::exchange::ItemChange;
 use brigade_protocol::{Id, Item};
 use brigade_types::booking::Booking;
 use brigade_types::ticket::{OrderDetails, Ticket, are_same_items};
-use brigade_web::Timestamp;
 
 use super::Orders;
 use super::capacity::Claim;

@@ -1,9 +1,9 @@
 //! Carries out a requested change in the database, once the order's kitchen has confirmed it, or while the order has no kitchen.
 
+use brigade_api::Timestamp;
 use brigade_protocol::exchange::ItemReport;
 use brigade_protocol::{Id, item};
 use brigade_types::ticket::{OrderDetails, Ticket, are_same_items};
-use brigade_web::Timestamp;
 
 use super::Orders;
 use super::changes::{ALLERGY_MISSING, Part, STALE, SUPERSEDED};

@@ -87,6 +87,6 @@ fn copy_content(row: &mut OrderRow, recalled: &RecalledOrder) {
 
 /// Omits a time that can't be written as a date.
 pub(super) fn read_details(recalled: &RecalledOrder) -> OrderDetails {
-    let is_date = |wall: &u64| brigade_web::parse_rfc3339(&brigade_web::rfc3339(*wall)) == Some(*wall);
+    let is_date = |wall: &u64| brigade_api::parse_rfc3339(&brigade_api::rfc3339(*wall)) == Some(*wall);
     OrderDetails { ready_wall: recalled.details.ready_wall.filter(is_date), ..recalled.details.clone() }
 }

@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use brigade_api::Timestamp;
 use brigade_api::allergy::{Avoided, check_fields};
 use brigade_protocol::allergens::{Allergy, Conflict};
 use brigade_protocol::{Id, Item, Millis, item};
 use brigade_types::handover::{Destination, Handover};
 use brigade_types::text::read_line;
 use brigade_types::ticket::{OrderDetails, Ticket};
-use brigade_web::Timestamp;
 
 pub use brigade_api::backend::place::Place;
 

@@ -3,13 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use brigade_api::parse_rfc3339;
 use brigade_protocol::dish::RESERVE_AHEAD_MS;
 use brigade_protocol::exchange::Report;
 use brigade_protocol::ids::OptionId;
 use brigade_protocol::item::is_plain_order;
 use brigade_protocol::offer::{Offer, OptionOffer, SoldOut};
 use brigade_protocol::{Id, Item};
-use brigade_web::parse_rfc3339;
 
 use super::explain::Exclusion;
 use super::routing::Wanted;

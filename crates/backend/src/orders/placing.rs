@@ -1,7 +1,7 @@
 //! Places, changes and cancels orders. The `order` module decides on each change, and this module stores it with a compare-and-set.
 
+use brigade_api::backend::order::Failure;
 use brigade_protocol::Id;
-use brigade_web::guest::Failure;
 
 use super::Orders;
 use super::allergy::NAMED_MAX;

@@ -1,7 +1,7 @@
 //! Finds another kitchen for an accepted order, or gives the order up with a reason. The keeper calls these functions.
 
+use brigade_api::backend::order::Failure;
 use brigade_protocol::{Id, Millis};
-use brigade_web::guest::Failure;
 
 use super::Orders;
 use super::order::{Input, Verdict};

@@ -52,7 +52,7 @@ pub enum PlaceError {
     #[error("no kitchen delivers to this place: check lat and lon, or order for pickup with kitchen instead of place")]
     OutOfReach,
     /// Every kitchen that could serve the order is closed at that time.
-    #[error("the kitchen is closed at that time, or its last order time has passed{}", opens_wall.map(|wall| format!(": order for {} or later", brigade_web::rfc3339(wall))).unwrap_or_default())]
+    #[error("the kitchen is closed at that time, or its last order time has passed{}", opens_wall.map(|wall| format!(": order for {} or later", brigade_api::rfc3339(wall))).unwrap_or_default())]
     Closed {
         /// The first later time for which the order would be accepted.
         opens_wall: Option<u64>,

@@ -7,8 +7,8 @@ use crate::orders::explain::Explanation;
 use crate::orders::new_order::NewOrder as Body;
 use crate::orders::order::Standing;
 use crate::orders::returns::Returns;
+use brigade_api::backend::order::Failure;
 use brigade_protocol::Id;
-use brigade_web::guest::Failure;
 
 use super::changes::UNHEARD;
 use super::revisions::{INSERT, Revision, UPDATE};

@@ -1,8 +1,8 @@
 //! Tests that an imported order has the toppings, the note and the time that its guest chose.
 
+use brigade_api::rfc3339;
 use brigade_backend::import::{Intent, Platform, import_order};
 use brigade_net::clock::wall_ms;
-use brigade_web::rfc3339;
 use serde_json::{Value, json};
 
 use super::imports::{import_with, place_with, read_file};

@@ -186,7 +186,7 @@ both! {
         let api = &site.first;
         api.register("k1").await;
         let other = api.add_client("t2", "other").await;
-        let soon = brigade_web::rfc3339(wall_ms() + 60_000);
+        let soon = brigade_api::rfc3339(wall_ms() + 60_000);
         let send = async |token: &str, id: &str, status: u32, plu: &str| {
             let payload = json!({ "_id": id, "status": status, "pickupTime": soon, "items": [{ "plu": plu, "quantity": 2 }] });
             api.call(token, Method::POST, "/v1/imports/deliverect", Some(&payload)).await

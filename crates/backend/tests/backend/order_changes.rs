@@ -1,8 +1,8 @@
 //! Tests scheduled orders, retries, early cancellations and item changes.
 
+use brigade_api::rfc3339;
 use brigade_net::clock::wall_ms;
 use brigade_protocol::exchange::{Booking, ItemReport, News, Progress};
-use brigade_web::rfc3339;
 use futures::future::join_all;
 use reqwest::Method;
 use serde_json::{Value, json};

@@ -118,7 +118,7 @@ both! {
         (line.kitchen.report.state, line.kitchen.report.quotes) = ("OUT_OF_ORDER".to_owned(), Default::default());
         line.turn(0).await;
         api.expire_leases(&mut []).await;
-        let opens_at = brigade_web::rfc3339(day * DAY_MS + 11 * HOUR);
+        let opens_at = brigade_api::rfc3339(day * DAY_MS + 11 * HOUR);
         let (status, problem) = api.place("o1").await;
         assert_eq!((status.as_u16(), &problem["opens_at"]), (409, &json!(opens_at)), "{problem}");
         assert_eq!(api.route("o1", &json!({ "ready_at": in_hours(1) })).await, "kitchen-closed");

@@ -64,7 +64,7 @@ both! {
 
     async fn scheduled_steps_happen_by_themselves_but_not_after_a_rejection(site: Site) {
         let (api, (mut pilot, mut other)) = (&site.first, open_two(&site.first).await);
-        let [start_at, release_at] = [1_000, 1_001].map(|ms| brigade_web::rfc3339(wall_ms() + ms));
+        let [start_at, release_at] = [1_000, 1_001].map(|ms| brigade_api::rfc3339(wall_ms() + ms));
         let change = json!({ "recipes": { "calzone": recipe(160_000) }, "group": "pilot", "start_at": start_at, "release_at": release_at });
         api.put("/v1/rollouts/r1", &change).await;
         api.put("/v1/rollouts/r2", &json!({ "settings": { "promise_ms": 1_500_000 }, "start_at": in_hours(5) })).await;

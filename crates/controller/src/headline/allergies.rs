@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use brigade_api::Message;
 use brigade_kitchen::allergens::{Cause, Conflict};
 use brigade_kitchen::orders::allergies::AddedAllergens;
 use brigade_kitchen::{Kitchen, Question};
-use brigade_web::Message;
 
 use super::question::join;
 use crate::names::{find_number, name_option, name_recipe};

@@ -1,7 +1,7 @@
 //! The answer to the question whether the devices are obeying a current controller. `leader::control` collects the evidence.
 
+use brigade_api::Message;
 use brigade_kitchen::{Kitchen, NodeId};
-use brigade_web::Message;
 
 use super::ReplicaFacts;
 

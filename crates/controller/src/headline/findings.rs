@@ -1,8 +1,8 @@
 //! Lists what is wrong with the cooking. The headline words it for staff. Alerts, `doctor` and head office get each problem in it.
 
+use brigade_api::Message;
 use brigade_kitchen::Kitchen;
 use brigade_protocol::health::KitchenProblem;
-use brigade_web::Message;
 use brigade_web::webhook::Severity;
 
 use super::question::{describe_subject, join};

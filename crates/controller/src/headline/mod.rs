@@ -22,13 +22,13 @@ mod tests;
 
 use serde_json::json;
 
+use brigade_api::Message;
 use brigade_api::kitchen::status::BackendProblem;
 use brigade_kitchen::status::KitchenState;
 use brigade_kitchen::{
     Action, Device, Hold, HoldTarget, Kitchen, Millis, Order, OrderStatus, Question, Standing, Urgency,
 };
 use brigade_protocol::health::KitchenProblem;
-use brigade_web::Message;
 use brigade_web::webhook::Severity;
 
 use crate::forecasts::Forecasts;
@@ -137,7 +137,7 @@ pub(crate) fn build_headline_with_neighbours(
     let mut facts = gather_facts(kitchen, now, (replica, elsewhere), forecasts, site);
     facts.next_order = next_at.map(|wall| site.format_time(wall));
     let mut headline = facts.into_headline();
-    headline.next_order_at = next_at.filter(|_| headline.level == Level::Ok).map(brigade_web::rfc3339);
+    headline.next_order_at = next_at.filter(|_| headline.level == Level::Ok).map(brigade_api::rfc3339);
     headline
 }
 

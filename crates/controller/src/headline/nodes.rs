@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use brigade_api::Message;
 use brigade_kitchen::NodeId;
 use brigade_replica::{RaftNode, Stall};
-use brigade_web::Message;
 
 use super::ReplicaFacts;
 

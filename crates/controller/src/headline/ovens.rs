@@ -1,7 +1,7 @@
 //! Describes the food that no robot can take out of the ovens. This is the loudest alarm of a kitchen that is under control.
 
+use brigade_api::Message;
 use brigade_kitchen::{Action, Clearance, Kitchen, Millis};
-use brigade_web::Message;
 
 use super::question::{join, name_pizza_or, name_place};
 use super::reach::apply_clearance;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use brigade_api::Message;
 use brigade_kitchen::incident::{Question, Subject};
 use brigade_kitchen::menu::{Declaration, KeptPrecaution, Loosening, RemovedAllergen};
 use brigade_kitchen::{DeviceId, Kitchen, Millis, Misfit, OrderId, PizzaId, Place, Stranded, Uncontrolled};
-use brigade_web::Message;
 
 use super::allergies;
 use super::reach::apply_clearance;
@@ -133,7 +133,7 @@ pub(super) fn describe_subject(question: &Question, kitchen: &Kitchen) -> Messag
             allergies::describe_question(question, kitchen).with("order", number.unwrap_or_else(|| name_open(order)))
         }
         Question::MenuRestored { as_of_wall } => {
-            Message::new("question.menu_restored").with("date", format!("{:.10}", brigade_web::rfc3339(*as_of_wall)))
+            Message::new("question.menu_restored").with("date", format!("{:.10}", brigade_api::rfc3339(*as_of_wall)))
         }
         Question::Refill(refill) => match &refill.device {
             Some(device) => Message::new("question.refill_hopper").with("device", device),

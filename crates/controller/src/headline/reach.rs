@@ -1,7 +1,7 @@
 //! Words the state machine's `Clearance` for staff. Nothing here decides whether a person may reach into a station.
 
+use brigade_api::Message;
 use brigade_kitchen::{Clearance, Kitchen, Question};
-use brigade_web::Message;
 
 use super::question::{describe_question, is_about_whereabouts, join, needs_claim, write_prompt};
 

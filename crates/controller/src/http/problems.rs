@@ -215,7 +215,7 @@ impl From<Refusal> for Problem {
             }
             Refusal::SoldOut { recipe, article, until_wall } => {
                 let problem = of(Kind::SoldOut).with("recipe", recipe.as_str()).with("sold_out", article.to_string());
-                problem.with("until", until_wall.map(brigade_web::rfc3339))
+                problem.with("until", until_wall.map(brigade_api::rfc3339))
             }
             Refusal::NotOnMenu { .. } => of(Kind::NotOnMenu),
             Refusal::AllergenConflict { conflicts, .. } => {
@@ -254,7 +254,7 @@ impl From<Refusal> for Problem {
             Refusal::HeldByOther { owners, target: _ } => of(Kind::HeldByOther).with("owners", owners),
             Refusal::KindChanged { device, .. } => of(Kind::KindChanged).with("device", device.as_str()),
             Refusal::Closed { opens_wall } => {
-                let opens_at = opens_wall.map(brigade_web::rfc3339);
+                let opens_at = opens_wall.map(brigade_api::rfc3339);
                 let advice = opens_at.as_ref().map(|time| format!(": order for {time} or later")).unwrap_or_default();
                 Self::new(Kind::KitchenClosed, format!("{detail}{advice}")).with("opens_at", opens_at)
             }
@@ -280,8 +280,8 @@ impl From<Refusal> for Problem {
     }
 }
 
-impl From<brigade_web::FieldError> for Problem {
-    fn from(error: brigade_web::FieldError) -> Self {
+impl From<brigade_api::FieldError> for Problem {
+    fn from(error: brigade_api::FieldError) -> Self {
         Self::new(Kind::Invalid, &error).with("field", error.field)
     }
 }

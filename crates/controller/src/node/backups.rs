@@ -2,8 +2,8 @@
 
 use tokio_util::sync::CancellationToken;
 
+use brigade_api::rfc3339;
 use brigade_replica::RaftNode;
-use brigade_web::rfc3339;
 
 pub use crate::config::backups::Options;
 

@@ -1,10 +1,10 @@
 //! Lists what is wrong with backups, disks, receivers and upgrades. These problems don't affect the cooking yet, so they stay out of the headline,
 //! where they would hide a new warning for days.
 
+use brigade_api::Message;
 use brigade_api::kitchen::upkeep::COPY_COMMAND;
 use brigade_kitchen::Kitchen;
 use brigade_protocol::health::KitchenProblem;
-use brigade_web::Message;
 use brigade_web::webhook::describe_upkeep;
 
 use super::{Member, Upkeep};

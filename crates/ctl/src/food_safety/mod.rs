@@ -13,9 +13,9 @@ use clap::Subcommand;
 use serde_json::{Map, Value, json};
 
 use brigade_api::kitchen::food_safety::FoodPage;
+use brigade_api::rfc3339;
 use brigade_net::clock::wall_ms;
 use brigade_net::files;
-use brigade_web::rfc3339;
 
 use super::orders::escape;
 use super::time_argument::parse_limit;

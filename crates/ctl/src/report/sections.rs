@@ -3,10 +3,10 @@
 use jiff::tz::TimeZone;
 
 use brigade_api::kitchen::report::{DeviceFigures, Interruption, KitchenReport, ReportVolume};
+use brigade_api::parse_rfc3339;
 use brigade_kitchen::prices::format_money;
 use brigade_report::format_duration;
 use brigade_simulate::words::count;
-use brigade_web::parse_rfc3339;
 
 use crate::table::{pairs, table};
 use crate::text;

@@ -5,7 +5,7 @@ use brigade_api::kitchen::device::DeviceView;
 use brigade_api::kitchen::incident::IncidentView;
 use brigade_api::kitchen::order::OrderView;
 use brigade_api::kitchen::pizza::PizzaView;
-use brigade_web::parse_rfc3339;
+use brigade_api::parse_rfc3339;
 
 use super::super::{span, text};
 use super::line;

@@ -3,8 +3,8 @@
 
 use serde_json::{Value, json};
 
+use brigade_api::rfc3339;
 use brigade_net::clock::wall_ms;
-use brigade_web::rfc3339;
 
 const NAMES: [&str; 7] = ["Ada", "Bruno", "Chiara", "Deniz", "Emil", "Farah", "Gus"];
 /// Number of the order that is scheduled for later.

@@ -19,10 +19,10 @@ use futures::future::join_all;
 use serde_json::{Value, json};
 
 use brigade_api::kitchen::cluster::ClusterView;
+use brigade_api::rfc3339;
 use brigade_ctl::cluster::members;
 use brigade_ctl::table::pairs;
 use brigade_ctl::{Client, Failure, Out, Session, parse, text};
-use brigade_web::rfc3339;
 
 /// Timeout for each request.
 const TIMEOUT: Duration = Duration::from_secs(10);

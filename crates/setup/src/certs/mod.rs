@@ -180,7 +180,7 @@ fn show(path: &Path) -> Result<()> {
     println!("{}", path.display());
     let days = summary.days_left();
     let left = if days < 0 { "expired".to_owned() } else { format!("{days} days left") };
-    let expires = brigade_web::rfc3339(u64::try_from(summary.expires_s).unwrap_or(0) * 1_000);
+    let expires = brigade_api::rfc3339(u64::try_from(summary.expires_s).unwrap_or(0) * 1_000);
     let lines = [
         ("subject", summary.subject),
         ("issuer", summary.issuer),

@@ -104,7 +104,7 @@ mod tests {
     #[test]
     fn order_after_midnight_belongs_to_previous_business_day() {
         let calendar = Calendar { zone: parse_zone("Europe/Rome").unwrap(), day_start: time(4, 0, 0, 0) };
-        let wall = |text| brigade_web::parse_rfc3339(text).unwrap();
+        let wall = |text| brigade_api::parse_rfc3339(text).unwrap();
         assert_eq!(calendar.find_day(wall("2026-07-25T01:59:00Z")), date(2026, 7, 24));
         assert_eq!(calendar.find_day(wall("2026-07-25T02:00:00Z")), date(2026, 7, 25));
         assert_eq!(calendar.find_time_of_day(wall("2026-07-24T17:00:00Z")), 19 * 3_600_000);

@@ -93,6 +93,6 @@ impl Recording {
         let early = parse_instant(&order.placed_at).filter(|placed| self.calendar.find_day(*placed) < day);
         let moved =
             early.zip(parse_instant(order.find_due_time())).map(|(at, due)| due.saturating_sub(NOTICE_MS).max(at));
-        Order { placed_at: moved.map_or(order.placed_at.clone(), brigade_web::rfc3339), ..order.clone() }
+        Order { placed_at: moved.map_or(order.placed_at.clone(), brigade_api::rfc3339), ..order.clone() }
     }
 }

@@ -1,20 +1,18 @@
-//! Request and response types for the endpoints under `/v1/webhooks`. They are the same in the kitchen and the main backend.
+//! The parts of the endpoints under `/v1/webhooks` that the kitchen and the main backend share.
 
 use reqwest::Url;
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use crate::access::token::check_name;
-use crate::{Fault, page_limit, rfc3339};
+use brigade_api::rfc3339;
+use brigade_api::webhook::{WebhookBody, WebhookDelivery, WebhookView};
 use brigade_types::webhook::{Delivery, DeliveryState, Endpoint, Secret, Webhook};
 
 use super::alerts::{ALERTS, HEARTBEAT};
 use super::message::{build_message, format_secret, identify_message};
 use super::services::Service;
-
-pub use brigade_api::webhook::{
-    RedeliveryBody, WebhookBody, WebhookDeliveries, WebhookDelivery, WebhookView, Webhooks,
-};
+use crate::access::token::check_name;
+use crate::{Fault, page_limit};
 
 /// Builds the webhook with a newly generated secret. `url` is the result of `Options::check_target`.
 pub fn build_webhook(body: &WebhookBody, id: &str, url: &Url) -> Result<Webhook, String> {

@@ -5,6 +5,7 @@ use hmac::{Hmac, KeyInit, Mac};
 use serde_json::json;
 use sha2::Sha256;
 
+use brigade_api::rfc3339;
 use brigade_api::webhook::{WebhookMessage, WebhookOrder};
 use brigade_types::webhook::{Delivery, Notice, Secret};
 
@@ -14,7 +15,7 @@ pub fn build_message(delivery: &Delivery) -> WebhookMessage {
     let Notice { order, status, wall, reason, kitchen, display_number, reference } = delivery.notice.clone();
     WebhookMessage {
         r#type: if delivery.notice.is_alert() { status.clone() } else { format!("order.{}", status.to_lowercase()) },
-        timestamp: crate::rfc3339(wall),
+        timestamp: rfc3339(wall),
         data: WebhookOrder { id: order, status, sequence: delivery.number, reason, kitchen, display_number, reference },
     }
 }
@@ -31,7 +32,7 @@ pub(super) fn format_body(delivery: &Delivery, service: Option<Service>) -> serd
     }
     let text = escape_entities(&text);
     let data = json!({ "kitchen": kitchen, "text": reason });
-    serde_json::to_string(&json!({ "type": status, "timestamp": crate::rfc3339(*wall), "text": text, "data": data }))
+    serde_json::to_string(&json!({ "type": status, "timestamp": rfc3339(*wall), "text": text, "data": data }))
 }
 
 /// Returns the `webhook-id` header, which is the same for every attempt. The delivery number alone can't serve as the ID, because the same

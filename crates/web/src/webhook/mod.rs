@@ -1,8 +1,8 @@
 //! Sends signed webhooks for the kitchen and the main backend.
 //!
 //! This module stores nothing. The kitchen and the backend each implement `Queue`, and store a delivery together with the status change that
-//! caused it. The sender never connects to an internal address unless that address is in `Options::allow`. The `api` module defines the JSON
-//! types that are common to the kitchen's API and the backend's API.
+//! caused it. The sender never connects to an internal address unless that address is in `Options::allow`. The `api` module has the parts
+//! of the handlers that both APIs share.
 
 pub mod alerts;
 pub mod api;
@@ -17,7 +17,6 @@ mod sender;
 mod services;
 mod targets;
 
-pub use brigade_types::webhook::Secret;
 pub use damper::Damper;
 pub use dispatch::{IN_FLIGHT_MAX, Job, Queue, dispatch, send_due};
 pub use message::sign_message;

@@ -46,7 +46,7 @@ impl Severity {
         problem.cause = cause.to_owned();
         problem.subject = format!("{subject:.SUBJECT_CHARS_MAX$}");
         problem.level = self.as_str().to_owned();
-        problem.since = crate::rfc3339(wall_ms());
+        problem.since = brigade_api::rfc3339(wall_ms());
         problem.summary = summary.into();
         problem.cure = find_text("cure", cause, &problem.subject).map(Into::into).unwrap_or_default();
         problem

@@ -3,9 +3,10 @@
 use axum::extract::State;
 
 use brigade_api::kitchen::upkeep::{ReceiverView, ReceiversView};
+use brigade_api::webhook::Webhooks;
 use brigade_kitchen::webhooks::WebhookRow;
 use brigade_web::webhook::Sender;
-use brigade_web::webhook::api::{Webhooks, build_webhook_view};
+use brigade_web::webhook::api::build_webhook_view;
 
 use crate::http::answer::{Answer, LEADER_WAIT};
 use crate::http::problems::{Kind, Problem};

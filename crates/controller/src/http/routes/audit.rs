@@ -18,7 +18,7 @@ use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
 use crate::http::views::audit::{AuditPage, describe_record};
 use crate::http::views::words::AuditOutcomeWord;
-use brigade_web::timestamp::Moment;
+use brigade_api::Moment;
 
 /// Maximum number of records per page.
 const PAGE_MAX: usize = 500;

@@ -1,7 +1,7 @@
 //! Selects the events that a stream or poll has asked for.
 
+use brigade_api::rfc3339;
 use brigade_kitchen::{DeviceId, OrderId};
-use brigade_web::rfc3339;
 
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::recent::Line;

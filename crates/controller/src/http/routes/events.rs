@@ -21,9 +21,9 @@ use tokio::time::{Instant, sleep, timeout_at};
 use tokio_util::sync::CancellationToken;
 use utoipa::IntoParams;
 
+use brigade_api::Moment;
 use brigade_kitchen::{DeviceId, OrderId};
 use brigade_replica::{EventsError, RaftNode};
-use brigade_web::timestamp::Moment;
 use brigade_web::{IDLE, event_stream, last_event_id};
 
 use super::event_filter::Filter;

@@ -3,10 +3,10 @@
 use axum::extract::State;
 
 use brigade_api::kitchen::stock::{ArticleKind, AvailableBody, SoldOutBody};
+use brigade_api::rfc3339;
 use brigade_kitchen::menu::{Article, Mark};
 use brigade_kitchen::{AuditContext, Command, MenuChange, RecipeId};
 use brigade_protocol::Id as IdText;
-use brigade_web::rfc3339;
 
 use crate::http::answer::Answer;
 use crate::http::extract::{Existing, Id, Json, MaybeJson, Plain, Query};

@@ -5,14 +5,12 @@ use std::cmp::Reverse;
 use axum::extract::State;
 use axum::response::Response;
 
+use brigade_api::webhook::{RedeliveryBody, WebhookBody, WebhookDeliveries, WebhookView, Webhooks};
 use brigade_kitchen::webhooks::{DeliveryState, Secret, WebhookChange, render_delivery};
 use brigade_kitchen::{AuditContext, Command};
 use brigade_protocol::Id as IdText;
 use brigade_web::access::token::respond_with_secret;
-use brigade_web::webhook::api::{
-    DeliveryQuery, RedeliveryBody, WebhookBody, WebhookDeliveries, WebhookView, Webhooks, build_webhook,
-    build_webhook_view, describe_change, describe_delivery,
-};
+use brigade_web::webhook::api::{DeliveryQuery, build_webhook, build_webhook_view, describe_change, describe_delivery};
 
 use crate::http::answer::Answer;
 use crate::http::extract::{Consistency, Id, Json, MaybeJson, Query};

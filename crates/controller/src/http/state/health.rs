@@ -46,7 +46,7 @@ pub fn describe_health(api: &Api, replica: &ReplicaFacts, problems: Option<Vec<K
     KitchenHealth {
         problems,
         nodes: api.node().peers().into_keys().map(describe_node).collect(),
-        copied_at: copy.map(|copy| brigade_web::rfc3339(copy.wall)),
+        copied_at: copy.map(|copy| brigade_api::rfc3339(copy.wall)),
         finishable_rules: api.0.upkeep.as_ref().and_then(|upkeep| Some(upkeep.find_orderable_rules()?.0)),
     }
 }

@@ -26,7 +26,7 @@ pub mod words;
 
 use serde::Serialize;
 
-pub use brigade_web::Items;
+pub use brigade_api::Items;
 
 /// Returns the name of an enum variant as the kitchen serializes it.
 pub(super) fn word<T: Serialize>(value: &T) -> String {

@@ -2,7 +2,7 @@
 
 use brigade_kitchen::Millis;
 
-pub use brigade_web::rfc3339;
+pub use brigade_api::rfc3339;
 
 /// Returns the milliseconds from `now` until `moment`. The result is negative if `moment` has passed.
 pub fn until(moment: Millis, now: Millis) -> i64 {

@@ -1,8 +1,8 @@
 //! Describes the kitchen for head office in the words that its own staff see.
 
+use brigade_api::{parse_rfc3339, rfc3339};
 use brigade_kitchen::{Device, Kitchen, Standing};
 use brigade_protocol::overview::{DEVICES_MAX, DeviceSummary, Overview, QUESTIONS_MAX, Sentence};
-use brigade_web::{parse_rfc3339, rfc3339};
 
 use crate::headline::question::describe_question;
 use crate::headline::{Headline, Level};

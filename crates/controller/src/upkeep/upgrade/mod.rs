@@ -12,9 +12,9 @@ use std::collections::BTreeMap;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
+use brigade_api::Message;
 use brigade_api::kitchen::upgrade::{NodeUpgradeView, UpgradeView};
 use brigade_kitchen::{Kitchen, Millis, NodeId, Rules};
-use brigade_web::Message;
 
 use super::{Member, Upkeep};
 use crate::upgrade_record::{Record, Turn, is_managed};

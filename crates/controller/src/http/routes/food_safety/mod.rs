@@ -23,7 +23,7 @@ use crate::http::answer::INDEX_HEADER;
 use crate::http::extract::{Consistency, Query};
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
-use brigade_web::timestamp::Moment;
+use brigade_api::Moment;
 use reader::{Reader, Record};
 
 use brigade_api::kitchen::food_safety::{ChainView, FoodPage};

@@ -1,3 +1,0 @@
-//! Dates and times in query parameters and request bodies.
-
-pub use brigade_api::{Moment, Timestamp};
