@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, Semaphore};
 use tokio_util::sync::CancellationToken;
@@ -68,8 +69,8 @@ pub struct Parts {
 
 impl Backend {
     /// Opens the database and loads the kitchens. Call `run` to start the background tasks, and `router` to serve the API.
-    pub async fn open(options: Options, stop: CancellationToken) -> Result<Self, Error> {
-        Self::open_with_clocks(options, Arc::new(clock::boottime_ms), Arc::new(clock::wall_ms), stop).await
+    pub fn open(options: Options, stop: CancellationToken) -> BoxFuture<'static, Result<Self, Error>> {
+        Box::pin(Self::open_with_clocks(options, Arc::new(clock::boottime_ms), Arc::new(clock::wall_ms), stop))
     }
 
     /// Like `open`, but with custom clocks, so that leases can expire in tests, and a simulation can run for days.
@@ -179,7 +180,13 @@ impl Backend {
 
     /// Runs the periodic work until `stop` is cancelled. `dialer` is used to connect to kitchens that are in poll mode. A serverless
     /// instance does nothing here.
-    pub async fn run(self, dialer: Dialer, stop: CancellationToken) {
+    ///
+    /// The future is boxed, so that its code is compiled once, and with this crate's optimisation instead of each caller's.
+    pub fn run(self, dialer: Dialer, stop: CancellationToken) -> BoxFuture<'static, ()> {
+        Box::pin(self.run_tasks(dialer, stop))
+    }
+
+    async fn run_tasks(self, dialer: Dialer, stop: CancellationToken) {
         if self.options().serverless {
             return stop.cancelled().await;
         }

@@ -21,6 +21,7 @@ use std::sync::Arc;
 use anyhow::{Context, Result, anyhow, bail};
 use axum::routing::get;
 use axum::{Json, Router};
+use futures::future::BoxFuture;
 use tokio::net::TcpListener;
 use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
@@ -67,14 +68,21 @@ pub async fn run_installed(config: Config, path: &Path, stop: CancellationToken)
     run_watching(config, program.ok().map(|program| Arc::new(Watcher::new(program, path.to_owned()))), stop).await
 }
 
-async fn run_watching(config: Config, watcher: Option<Arc<Watcher>>, stop: CancellationToken) -> Result<()> {
-    let (config, ending) = (Arc::new(Config { raft: config.read_raft(), ..config }), stop.child_token());
-    serve(config, watcher.clone(), &ending).await?;
-    match watcher.filter(|watcher| watcher.is_due()) {
-        _ if stop.is_cancelled() => Ok(()),
-        Some(watcher) => Err(Upgrade(watcher.program.clone()).into()),
-        None => Err(Restart.into()),
-    }
+/// The future is boxed, so that the node's code is compiled once, and with this crate's optimisation instead of each caller's.
+fn run_watching(
+    config: Config,
+    watcher: Option<Arc<Watcher>>,
+    stop: CancellationToken,
+) -> BoxFuture<'static, Result<()>> {
+    Box::pin(async move {
+        let (config, ending) = (Arc::new(Config { raft: config.read_raft(), ..config }), stop.child_token());
+        serve(config, watcher.clone(), &ending).await?;
+        match watcher.filter(|watcher| watcher.is_due()) {
+            _ if stop.is_cancelled() => Ok(()),
+            Some(watcher) => Err(Upgrade(watcher.program.clone()).into()),
+            None => Err(Restart.into()),
+        }
+    })
 }
 
 async fn serve(config: Arc<Config>, watcher: Option<Arc<Watcher>>, stop: &CancellationToken) -> Result<()> {

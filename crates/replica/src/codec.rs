@@ -7,6 +7,7 @@ use std::io;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use brigade_kitchen::Entry;
 use brigade_kitchen::rows::from_message_pack;
 
 /// Version byte at the start of every record. Readers reject any other version.
@@ -22,10 +23,10 @@ pub(crate) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     bytes
 }
 
-/// Returns the length of the encoded record, without allocating it.
-pub(crate) fn encoded_len<T: Serialize>(value: &T) -> usize {
+/// Returns the length of the encoded entry, without allocating it. A generic function would be compiled in each crate that proposes.
+pub(crate) fn encoded_len(entry: &Entry) -> usize {
     let mut count = Count(1);
-    rmp_serde::encode::write_named(&mut count, value).expect("records contain only types that MessagePack supports");
+    rmp_serde::encode::write_named(&mut count, entry).expect("records contain only types that MessagePack supports");
     count.0
 }
 

@@ -9,6 +9,7 @@ use std::sync::{Arc, RwLockReadGuard};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, broadcast, watch};
@@ -77,7 +78,13 @@ const CLOSE_LIMIT: Duration = Duration::from_secs(20);
 impl RaftNode {
     /// Opens the data directory, checks it against its identity file, and starts Raft. The replica does not respond to
     /// peers until `server` is running, and does not create a cluster until `bootstrap` is called.
-    pub async fn start(options: Options) -> Result<Self, Error> {
+    ///
+    /// The future is boxed, so that openraft's code is compiled in this crate, and not again in each caller's.
+    pub fn start(options: Options) -> BoxFuture<'static, Result<Self, Error>> {
+        Box::pin(Self::open_and_start(options))
+    }
+
+    async fn open_and_start(options: Options) -> Result<Self, Error> {
         let config = Arc::new(options.config()?);
         let fatal = Fatal::default();
         let (opening, raised) = (options.clone(), fatal.clone());

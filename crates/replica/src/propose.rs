@@ -118,7 +118,7 @@ impl RaftNode {
 
     async fn write_entry(&self, entry: Entry, limit: Instant) -> Result<Proposed, ProposeError> {
         let mut entry = Arc::new(entry);
-        let (bytes, bytes_max) = (codec::encoded_len(&*entry), Options::COMMAND_BYTES_MAX);
+        let (bytes, bytes_max) = (codec::encoded_len(&entry), Options::COMMAND_BYTES_MAX);
         if bytes > bytes_max {
             return Err(ProposeError::TooLarge { bytes, bytes_max });
         }

@@ -10,6 +10,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use axum::Router;
+use futures::future::BoxFuture;
 use futures::{FutureExt, TryFutureExt};
 use hyper::Request;
 use hyper::body::Incoming;
@@ -69,7 +70,19 @@ pub async fn serve(listener: TcpListener, router: Router, limits: Limits, stop: 
 }
 
 /// Like `serve`, but uses TLS if `acceptor` is set.
-pub async fn serve_with(
+///
+/// The future is boxed, so that hyper's server is compiled once, and with this crate's optimisation instead of each caller's.
+pub fn serve_with(
+    listener: TcpListener,
+    router: Router,
+    limits: Limits,
+    acceptor: Option<Acceptor>,
+    stop: CancellationToken,
+) -> BoxFuture<'static, io::Result<()>> {
+    Box::pin(accept_connections(listener, router, limits, acceptor, stop))
+}
+
+async fn accept_connections(
     listener: TcpListener,
     router: Router,
     limits: Limits,

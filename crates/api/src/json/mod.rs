@@ -41,19 +41,30 @@ pub fn convert_edited<T: DeserializeOwned>(value: Value, original: &[u8]) -> Res
 pub fn convert<T: DeserializeOwned>(mut value: Value, path: &str) -> Result<T, Error> {
     let mut passes = 0..MENDED_FIELDS_MAX;
     loop {
-        let error = match serde_path_to_error::deserialize(&value) {
+        match serde_path_to_error::deserialize(&value) {
             Ok(converted) => return Ok(converted),
-            Err(error) => error,
-        };
-        let (segments, why) = (Vec::from_iter(error.path()), error.inner().to_string());
-        if !(error_text::is_wrong_type(&why) && passes.next().is_some() && mend_field(&mut value, &segments)) {
-            let field = format!("{path}.{}", error.path()).replace(".[", "[");
-            return Err(Error::custom(match field.trim_matches('.') {
-                "" => reword_error(&why),
-                field => format!("{field:.200}: {}", reword_error(&why)),
-            }));
+            Err(error) => mend_or_explain(&mut value, path, &error, passes.next().is_some())?,
         }
     }
+}
+
+/// Mends the field that `error` names, or returns the error for the user. It is not generic, so that all types share its code.
+fn mend_or_explain(
+    value: &mut Value,
+    path: &str,
+    error: &serde_path_to_error::Error<Error>,
+    may_mend: bool,
+) -> Result<(), Error> {
+    let segments = Vec::from_iter(error.path());
+    let why = error.inner().to_string();
+    if may_mend && error_text::is_wrong_type(&why) && mend_field(value, &segments) {
+        return Ok(());
+    }
+    let field = format!("{path}.{}", error.path()).replace(".[", "[");
+    Err(Error::custom(match field.trim_matches('.') {
+        "" => reword_error(&why),
+        field => format!("{field:.200}: {}", reword_error(&why)),
+    }))
 }
 
 /// Returns true if the error is about a field that the type does not have.

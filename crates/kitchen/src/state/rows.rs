@@ -2,6 +2,8 @@
 //!
 //! Each value is a version byte followed by a MessagePack payload with named fields. This keeps values readable by later releases, and
 //! ensures that decoding a value as the wrong type fails.
+//!
+//! The generic encoder and decoder are `#[inline(never)]`. Other crates then call this crate's instances, instead of compiling their own.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -78,6 +80,7 @@ pub struct BadRow {
 }
 
 /// Encodes a value for a row.
+#[inline(never)]
 pub fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(VALUE_BYTES);
     bytes.push(VERSION);
@@ -96,6 +99,7 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
 
 /// Decodes MessagePack. Deeply nested input is rejected, because each level uses stack space, and a stack overflow would crash
 /// the process.
+#[inline(never)]
 pub fn from_message_pack<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, rmp_serde::decode::Error> {
     let mut deserializer = rmp_serde::Deserializer::from_read_ref(bytes);
     deserializer.set_max_depth(DEPTH_MAX);
