@@ -19,6 +19,7 @@ pub mod page;
 mod problem;
 mod proxy;
 pub mod qr;
+pub mod routing;
 pub mod search;
 mod serve;
 pub mod shares;

@@ -26,12 +26,17 @@ pub fn check_answer(method: &str, path: &str, answer: &Answer) {
     description().check(method, path, &got);
 }
 
+#[test]
+fn openapi_document_matches_golden_file() {
+    described::is_golden(&brigade::http::describe_api(), GOLDEN);
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn openapi_document_matches_golden_file() {
+async fn openapi_route_serves_golden_file() {
     let kitchen = Kitchen::without_menu(1).await;
     let answer = client().get(kitchen.url(1, "/openapi.json")).send().await.unwrap();
     assert_eq!(answer.headers()["content-type"], "application/json");
-    described::is_golden(&answer.text().await.unwrap(), GOLDEN);
+    assert!(answer.text().await.unwrap() == include_str!("../../golden/openapi.json"));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,16 +1,38 @@
-//! Adds the shared parts of the OpenAPI description: common headers, and the problem types implied by a route's parameters and body.
+//! Generates the OpenAPI description, and adds its shared parts: common headers, and the problem types implied by a route's parameters and
+//! body.
 
-use axum::body::Bytes;
 use serde_json::json;
+use utoipa::OpenApi;
+use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityScheme};
 
 use brigade_web::{Conventions, Header, Shape, complete};
 
 use super::problems::Kind;
 
-/// Returns the OpenAPI document as JSON.
-pub fn text(description: &utoipa::openapi::OpenApi) -> Bytes {
+#[derive(OpenApi)]
+#[openapi(
+    info(
+        title = "Brigade: the main backend",
+        description = "Takes orders from clients, and assigns each to the most suitable kitchen. Errors are RFC 9457 problems."
+    ),
+    tags(
+        (name = "orders", description = "Place and track orders."),
+        (name = "kitchens", description = "Registered kitchens and their data exchange with the backend."),
+        (name = "access", description = "Tokens and the audit log."),
+        (name = "webhooks", description = "Signed messages about the status of orders."),
+        (name = "operation", description = "Configuration, logs, escalations and health checks.")
+    ),
+    security(("token" = []))
+)]
+struct Description;
+
+/// Generates the OpenAPI document from the handlers, as JSON. Only tests may call this (`brigade_web::routing`).
+pub fn describe_api() -> String {
+    let mut description = Description::openapi().merge_from(super::routes::<true>().into_openapi());
+    let components = description.components.get_or_insert_default();
+    components.add_security_scheme("token", SecurityScheme::Http(Http::new(HttpAuthScheme::Bearer)));
     let conventions = Conventions { problems, headers: headers(), parameters: |_| Vec::new() };
-    format!("{:#}\n", complete(description, &conventions, super::schemas::add_constraints)).into()
+    format!("{:#}\n", complete(&description, &conventions, super::schemas::add_constraints))
 }
 
 /// Returns the problem types implied by a route's parameters and body.

@@ -4,19 +4,19 @@ use axum::extract::{DefaultBodyLimit, Request, State};
 use axum::response::Response;
 use axum::{Extension, Json as JsonBody};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use brigade_api::menu::{MenuDocument, MenuDocumentBody, MenuDocumentView, MenuExportQuery, MenuPreview, SheetFile};
 use brigade_api::menu_reading::{ImportPreview, ReadingQuery};
 use brigade_menu::{FILE_BYTES_MAX, Review, describe_menu, export_menu, read_spreadsheet};
 use brigade_web::menu::{convert, offer_file};
+use brigade_web::routes;
 
 use super::extract::{Json, Operator, Query};
 use super::problems::{Kind, Problem};
 use crate::Backend;
 use crate::store::AuditEntry;
 
-pub fn routes() -> OpenApiRouter<Backend> {
+pub fn routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Backend> {
     let uploads = OpenApiRouter::new().routes(routes!(preview_import)).layer(DefaultBodyLimit::max(FILE_BYTES_MAX));
     uploads.routes(routes!(show, put)).routes(routes!(preview)).routes(routes!(export))
 }

@@ -1,8 +1,8 @@
 //! The HTTP API for clients, kitchens, operators and monitoring. Bodies are JSON, and errors are RFC 9457 problem documents.
 //! `/openapi.json` describes the API.
 //!
-//! Each route is registered together with its OpenAPI description, so the two always match. Handlers only translate between HTTP and the
-//! backend.
+//! Each route is registered together with its OpenAPI description, so the two always match. The server sends
+//! tests/golden/backend_openapi.json, and a test fails if that file is outdated. Handlers only translate between HTTP and the backend.
 
 mod audit;
 mod describe;
@@ -44,55 +44,36 @@ mod webhooks;
 
 use std::sync::Arc;
 
+use axum::body::Bytes;
 use axum::extract::RawQuery;
 use axum::{Router, middleware};
-use utoipa::OpenApi;
-use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityScheme};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use brigade_web::select_description;
+use brigade_web::{routes, select_description};
 
 use super::Backend;
 use problems::{Kind, Problem};
 
+pub use describe::describe_api;
 pub use tokens::describe_tokens;
 
 /// Maximum size of a request body, in bytes. This is enough for a kitchen's `exchange` request with the maximum number of outcomes and log
 /// lines, unless those entries are unusually long.
 const BODY_MAX: usize = 2 << 20;
 
-#[derive(OpenApi)]
-#[openapi(
-    info(
-        title = "Brigade: the main backend",
-        description = "Takes orders from clients, and assigns each to the most suitable kitchen. Errors are RFC 9457 problems."
-    ),
-    tags(
-        (name = "orders", description = "Place and track orders."),
-        (name = "kitchens", description = "Registered kitchens and their data exchange with the backend."),
-        (name = "access", description = "Tokens and the audit log."),
-        (name = "webhooks", description = "Signed messages about the status of orders."),
-        (name = "operation", description = "Configuration, logs, escalations and health checks.")
-    ),
-    security(("token" = []))
-)]
-struct Description;
+static DOCUMENT: &[u8] = include_bytes!("../../../../tests/golden/backend_openapi.json");
 
 impl Backend {
     /// Builds the router with all routes.
     pub fn router(&self) -> Router {
-        let (router, mut description) = described().split_for_parts();
-        let components = description.components.get_or_insert_with(Default::default);
-        components.add_security_scheme("token", SecurityScheme::Http(Http::new(HttpAuthScheme::Bearer)));
-        let json = describe::text(&description);
-        let actions = Arc::new(requester::Actions::of(description));
+        let (router, outline) = routes::<false>().split_for_parts();
+        let actions = Arc::new(requester::Actions::read(DOCUMENT, &outline));
         router
             .route_layer(middleware::from_fn_with_state((self.clone(), actions), guard::guard))
             .route(
                 "/openapi.json",
-                axum::routing::get(move |RawQuery(query)| {
-                    health::openapi(select_description(json.clone(), query.as_deref()))
+                axum::routing::get(|RawQuery(query)| {
+                    health::openapi(select_description(Bytes::from_static(DOCUMENT), query.as_deref()))
                 }),
             )
             .merge(page::files())
@@ -103,8 +84,8 @@ impl Backend {
     }
 }
 
-fn described() -> OpenApiRouter<Backend> {
-    OpenApiRouter::with_openapi(Description::openapi())
+fn routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Backend> {
+    OpenApiRouter::new()
         .routes(routes!(orders::place, orders::show, items::edit, orders::withdraw))
         .routes(routes!(orders::create, list::list))
         .routes(routes!(list::export))
@@ -124,7 +105,7 @@ fn described() -> OpenApiRouter<Backend> {
         .routes(routes!(refused_imports::retry))
         .routes(routes!(import_groups::list, import_groups::answer))
         .routes(routes!(menu::show))
-        .merge(menu_document::routes())
+        .merge(menu_document::routes::<IS_DESCRIBED>())
         .routes(routes!(overview::show))
         .routes(routes!(health_reports::list))
         .routes(routes!(upgrades::finish))

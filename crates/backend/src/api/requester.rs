@@ -5,7 +5,8 @@ use std::collections::HashMap;
 
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method};
-use utoipa::openapi::{OpenApi, PathItem};
+use serde_json::Value;
+use utoipa::openapi::OpenApi;
 
 use brigade_web::access::token::format_actor;
 
@@ -45,25 +46,37 @@ fn check_text(name: &str, text: Option<String>, characters_max: usize) -> Result
 }
 
 /// The operations for each route. They are taken from the OpenAPI description, so new routes are audited automatically.
-pub struct Actions(HashMap<String, PathItem>);
+pub struct Actions(HashMap<String, Vec<(Method, String)>>);
 
 impl Actions {
-    pub fn of(description: OpenApi) -> Self {
-        Self(description.paths.paths.into_iter().collect())
+    /// Looks up the ID of each operation of `outline` in the OpenAPI document. Panics if one is missing, because `guard` would let its
+    /// requests pass.
+    pub fn read(document: &[u8], outline: &OpenApi) -> Self {
+        let document: Value = serde_json::from_slice(document).expect("a test has generated the document");
+        let mut actions = HashMap::<_, Vec<_>>::new();
+        for (route, item) in &outline.paths.paths {
+            let operations = [
+                (Method::GET, &item.get),
+                (Method::PUT, &item.put),
+                (Method::POST, &item.post),
+                (Method::PATCH, &item.patch),
+                (Method::DELETE, &item.delete),
+            ];
+            for (method, _) in operations.into_iter().filter(|(_, operation)| operation.is_some()) {
+                let Some(id) = document["paths"][route][method.as_str().to_lowercase()]["operationId"].as_str() else {
+                    panic!("the OpenAPI document lacks {method} {route}: run the tests with UPDATE_GOLDEN=1");
+                };
+                actions.entry(route.clone()).or_default().push((method, id.to_owned()));
+            }
+        }
+        Self(actions)
     }
 
     /// Returns the action name for the audit log, which is the route's operation ID. Equivalent routes share one action name.
     pub fn find(&self, method: &Method, route: &str) -> Option<&str> {
-        let item = self.0.get(route)?;
-        let operation = match *method {
-            Method::GET | Method::HEAD => &item.get,
-            Method::PUT => &item.put,
-            Method::POST => &item.post,
-            Method::PATCH => &item.patch,
-            Method::DELETE => &item.delete,
-            _ => return None,
-        };
-        Some(match operation.as_ref()?.operation_id.as_deref()? {
+        let method = if method == Method::HEAD { &Method::GET } else { method };
+        let (_, id) = self.0.get(route)?.iter().find(|(known, _)| known == method)?;
+        Some(match id.as_str() {
             "place_order_by_key" => "place_order",
             "withdraw_order" => "cancel_order",
             action => action,
@@ -81,4 +94,15 @@ pub async fn describe_request(caller: &Caller, action: &str, parts: &mut Parts) 
     let object = if id.is_empty() { collection.to_owned() } else { format!("{collection}/{id}") };
     let (name, role) = (caller.holder.name.clone(), Some(caller.holder.role));
     AuditEntry { actor: name.clone(), name, role, action: action.to_owned(), object, ..AuditEntry::default() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    #[should_panic(expected = "the OpenAPI document lacks")]
+    fn actions_with_outdated_document_panic() {
+        Actions::read(br#"{"paths": {}}"#, &crate::api::routes::<false>().into_openapi());
+    }
 }

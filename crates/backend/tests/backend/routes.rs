@@ -24,11 +24,16 @@ pub fn check_response(method: &str, path: &str, got: &Got) {
     description().check(method, path, got);
 }
 
+#[test]
+fn openapi_document_matches_golden_file() {
+    described::is_golden(&brigade_backend::api::describe_api(), GOLDEN);
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn openapi_document_matches_golden_file() {
+async fn openapi_route_serves_golden_file() {
     let site = Site::open(Kind::Sqlite).await.unwrap();
     let response = plain().get(format!("{}/openapi.json", site.first.url)).send().await.unwrap();
-    described::is_golden(&response.text().await.unwrap(), GOLDEN);
+    assert!(response.text().await.unwrap() == include_str!("../../../../tests/golden/backend_openapi.json"));
 }
 
 #[test]

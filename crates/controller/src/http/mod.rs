@@ -32,6 +32,7 @@ use crate::leader;
 use crate::upkeep::Upkeep;
 
 pub use brigade_web::{Limits, serve, serve_with};
+pub use routes::describe_api;
 pub use state::{Api, CONNECTIONS_MAX, ClusterInfo, MoreMetrics, Sources};
 
 impl Api {

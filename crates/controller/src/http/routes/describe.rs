@@ -1,10 +1,10 @@
 //! Builds the OpenAPI description of the API, `/openapi.json`, from the handlers. The routes and the description come from the same list
-//! (`super`), so they always match. Changes show up in tests/golden/openapi.json.
+//! (`super`), so they always match. The server sends tests/golden/openapi.json, and a test fails if that file is outdated.
 //!
 //! This module adds the parts that are common to many routes: headers, and the generic error responses for each kind of route.
 
 use axum::body::Bytes;
-use axum::extract::{RawQuery, State};
+use axum::extract::RawQuery;
 use axum::http::header;
 use axum::response::IntoResponse;
 use serde_json::{Value, json};
@@ -16,7 +16,8 @@ use brigade_web::{Conventions, Header, Shape, complete};
 use crate::http::paths;
 use crate::http::problems::Kind;
 use crate::http::requester::{ACTOR_HEADER, ACTOR_LENGTH_MAX, REASON_HEADER, REASON_LENGTH_MAX};
-use crate::http::state::Api;
+
+static DOCUMENT: &[u8] = include_bytes!("../../../../../tests/golden/openapi.json");
 
 #[derive(OpenApi)]
 #[openapi(
@@ -43,7 +44,7 @@ use crate::http::state::Api;
     ),
     security(("token" = []))
 )]
-pub struct Description;
+struct Description;
 
 /// `GET /openapi.json`: returns the OpenAPI description of this API.
 ///
@@ -56,21 +57,20 @@ pub struct Description;
     security(()),
     responses((status = 200, body = Object)),
 )]
-pub async fn openapi(State(api): State<Api>, RawQuery(query): RawQuery) -> impl IntoResponse {
-    // Built on the first request, because building it briefly uses several megabytes of memory.
-    let description = api.0.description.get_or_init(|| text(super::routes().split_for_parts().1));
+pub async fn openapi(RawQuery(query): RawQuery) -> impl IntoResponse {
     (
         [(header::CONTENT_TYPE, "application/json")],
-        brigade_web::select_description(description.clone(), query.as_deref()),
+        brigade_web::select_description(Bytes::from_static(DOCUMENT), query.as_deref()),
     )
 }
 
-/// Adds the common headers and error responses to the OpenAPI description, and returns it as JSON.
-pub fn text(mut description: utoipa::openapi::OpenApi) -> Bytes {
+/// Generates the OpenAPI document from the handlers, as JSON. Only tests may call this (`brigade_web::routing`).
+pub fn describe_api() -> String {
+    let mut description = Description::openapi().merge_from(super::routes::<true>().into_openapi());
     let components = description.components.get_or_insert_default();
     components.add_security_scheme("token", SecurityScheme::Http(Http::new(HttpAuthScheme::Bearer)));
     let conventions = Conventions { problems, headers: headers(), parameters };
-    format!("{:#}\n", complete(&description, &conventions, brigade_menu::describe_entries)).into()
+    format!("{:#}\n", complete(&description, &conventions, brigade_menu::describe_entries))
 }
 
 /// Returns the generic error responses for a route. They depend on the route's properties, such as whether it needs a token or has a body.

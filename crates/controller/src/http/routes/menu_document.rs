@@ -4,7 +4,6 @@ use axum::extract::{DefaultBodyLimit, Request, State};
 use axum::response::Response;
 use tokio::sync::Mutex;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use brigade_api::Message;
 use brigade_api::menu::{MenuDocument, MenuDocumentBody, MenuDocumentView, MenuExportQuery, MenuPreview, SheetFile};
@@ -13,6 +12,7 @@ use brigade_kitchen::menu::{MenuEdit, MenuPart};
 use brigade_kitchen::{AuditContext, Command, Kitchen, Refusal, rows};
 use brigade_menu::{FILE_BYTES_MAX, Menu, Review, collect_menu, describe_menu, export_menu, read_spreadsheet};
 use brigade_web::menu::{convert, offer_file};
+use brigade_web::routes;
 
 use crate::http::answer::Answer;
 use crate::http::extract::{Consistency, Json, Plain, Query};
@@ -29,7 +29,7 @@ const REMOVALS_MAX: usize = 1_000;
 /// Menus are saved one at a time, because the kitchen keeps only one draft.
 static SAVING: Mutex<()> = Mutex::const_new(());
 
-pub fn routes() -> OpenApiRouter<Api> {
+pub fn routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Api> {
     let uploads =
         OpenApiRouter::new().routes(routes!(show, put)).routes(routes!(preview)).routes(routes!(preview_import));
     uploads.layer(DefaultBodyLimit::max(FILE_BYTES_MAX)).routes(routes!(export))

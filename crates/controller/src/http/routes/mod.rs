@@ -54,28 +54,29 @@ mod upkeep;
 mod webhooks;
 
 use axum::Router;
-use utoipa::OpenApi;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
+
+use brigade_web::routes;
 
 use super::problems::{Kind, Problem};
 use super::state::Api;
 
+pub use describe::describe_api;
+
 /// Returns the router for the API, the pages' files and unknown requests.
 pub fn build_router() -> Router<Api> {
-    let (router, _) = routes().split_for_parts();
+    let (router, _) = routes::<false>().split_for_parts();
     router.merge(page::files()).fallback(unknown_route).method_not_allowed_fallback(method_not_allowed)
 }
 
-/// Returns all routes with their descriptions.
-fn routes() -> OpenApiRouter<Api> {
-    OpenApiRouter::with_openapi(describe::Description::openapi())
-        .merge(order_routes())
-        .merge(device_routes())
-        .merge(kitchen_routes())
-        .merge(operator_routes())
-        .merge(enrolment::routes())
-        .merge(menu_document::routes())
+fn routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Api> {
+    OpenApiRouter::new()
+        .merge(order_routes::<IS_DESCRIBED>())
+        .merge(device_routes::<IS_DESCRIBED>())
+        .merge(kitchen_routes::<IS_DESCRIBED>())
+        .merge(operator_routes::<IS_DESCRIBED>())
+        .merge(enrolment::routes::<IS_DESCRIBED>())
+        .merge(menu_document::routes::<IS_DESCRIBED>())
         .routes(routes!(page::index))
         .routes(routes!(health::livez))
         .routes(routes!(health::readyz))
@@ -83,7 +84,7 @@ fn routes() -> OpenApiRouter<Api> {
         .routes(routes!(describe::openapi))
 }
 
-fn order_routes() -> OpenApiRouter<Api> {
+fn order_routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Api> {
     OpenApiRouter::new()
         .routes(routes!(list::list, orders::create))
         .routes(routes!(orders::show, orders::place, order_changes::edit, orders::withdraw))
@@ -108,7 +109,7 @@ fn order_routes() -> OpenApiRouter<Api> {
         .routes(routes!(quotes::quote))
 }
 
-fn device_routes() -> OpenApiRouter<Api> {
+fn device_routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Api> {
     OpenApiRouter::new()
         .routes(routes!(devices::list))
         .routes(routes!(devices::show))
@@ -124,7 +125,7 @@ fn device_routes() -> OpenApiRouter<Api> {
         .routes(routes!(devices::confirm_cleaning))
 }
 
-fn kitchen_routes() -> OpenApiRouter<Api> {
+fn kitchen_routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Api> {
     OpenApiRouter::new()
         .routes(routes!(kitchen::show))
         .routes(routes!(headline::show))
@@ -153,7 +154,7 @@ fn kitchen_routes() -> OpenApiRouter<Api> {
         .routes(routes!(ingredients::deliver))
 }
 
-fn operator_routes() -> OpenApiRouter<Api> {
+fn operator_routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Api> {
     OpenApiRouter::new()
         .routes(routes!(incidents::list))
         .routes(routes!(incidents::decide))

@@ -8,9 +8,8 @@ pub mod peers;
 pub mod recent;
 pub mod shares;
 
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
-use axum::body::Bytes;
 use tokio::sync::{Semaphore, mpsc, watch};
 use tokio_util::sync::CancellationToken;
 
@@ -76,8 +75,6 @@ pub(super) struct Inner {
     pub problems: parking_lot::Mutex<brigade_web::webhook::Problems>,
     /// The conclusion from the other replicas' answers, while this one has no leader.
     pub elsewhere: parking_lot::Mutex<crate::headline::contact::Elsewhere>,
-    /// The body of `/openapi.json`, which is built on the first request.
-    pub description: OnceLock<Bytes>,
     /// HTTP client for requests to the leader.
     pub client: reqwest::Client,
     /// Rate limits for callers.
@@ -130,7 +127,6 @@ impl Api {
             observer: parking_lot::Mutex::default(),
             problems: parking_lot::Mutex::default(),
             elsewhere: parking_lot::Mutex::default(),
-            description: OnceLock::new(),
             recorded_uses: access::RecordedUses::default(),
             large_bodies: Arc::new(Semaphore::new(LARGE_BODIES_MAX)),
             backups: Arc::new(Semaphore::new(BACKUPS_MAX)),

@@ -12,12 +12,12 @@ use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use brigade_kitchen::enrolment::{EnrolmentChange, Newcomer};
 use brigade_kitchen::{AuditContext, Command, TokenHash};
 use brigade_net::tls::device_authority::remove_constraints;
 use brigade_net::tls::{CA, CA_KEY};
+use brigade_web::routes;
 
 use crate::config::Config;
 use crate::enrolment::keys::derive_secret;
@@ -25,7 +25,7 @@ use crate::http::access::{Invited, hash};
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
 
-pub(super) fn routes() -> OpenApiRouter<Api> {
+pub(super) fn routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Api> {
     OpenApiRouter::new()
         .routes(routes!(show_authority))
         .routes(routes!(show_device_authority))
