@@ -72,9 +72,8 @@ RUN mkdir /files \
 FROM libraries AS builder
 COPY . .
 # Cargo compares the times of files, and would take the empty programs for newer than the code.
-RUN find src crates -name '*.rs' -exec touch {} + \
+RUN find build.rs src crates -name '*.rs' -exec touch {} + \
  && cargo build --release --locked --bin brigade \
- && strip target/release/brigade \
  && touch -d @0 target/release/brigade
 
 FROM base
