@@ -16,20 +16,3 @@
 extern crate brigade_net;
 
 pub mod cli;
-
-pub use brigade_backend as backend;
-pub use brigade_controller::{config, http, leader, node};
-pub use brigade_history as history;
-pub use brigade_kitchen as kitchen;
-pub use brigade_mqtt as mqtt;
-pub use brigade_net::{clock, files, loopback, secret, shutdown, tls};
-pub use brigade_protocol as protocol;
-pub use brigade_replica as raft;
-pub use brigade_simulate as simulate;
-pub use brigade_web::{self as web, telemetry};
-
-/// The device library and the simulated devices.
-pub mod device {
-    pub use brigade_device::*;
-    pub use brigade_device_sim::{line, sim};
-}

@@ -4,10 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use brigade::kitchen::device::actions_of;
-use brigade::kitchen::recipe::{Gates, Settings, built_in_menu};
-use brigade::kitchen::rows::InMemory;
-use brigade::kitchen::{
+use brigade_kitchen::devices::device::actions_of;
+use brigade_kitchen::recipe::{Gates, Settings, built_in_menu};
+use brigade_kitchen::state::rows::InMemory;
+use brigade_kitchen::{
     Action, ActionFact, AttemptId, Command, Condition, Content, Device, DeviceId, DeviceKind, Entry, Facts,
     InstructionId, Kitchen, Mode, NewOrder, Op, Recipe, Report, Rules, Task, TaskReport, TaskState,
 };

@@ -5,11 +5,11 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 
 use brigade::cli::floor::parse_line;
-use brigade::device::line::READY_MADE;
-use brigade::kitchen::rows::InMemory;
-use brigade::kitchen::{Event, Kitchen};
-use brigade::simulate::arrivals::{at_once, reference_menu};
-use brigade::simulate::{Outcome, Plan, record_log, run};
+use brigade_device_sim::line::READY_MADE;
+use brigade_kitchen::state::rows::InMemory;
+use brigade_kitchen::{Event, Kitchen};
+use brigade_simulate::arrivals::{at_once, reference_menu};
+use brigade_simulate::{Outcome, Plan, record_log, run};
 
 const SEEDS: std::ops::Range<u64> = 0..5;
 

@@ -1,9 +1,9 @@
 //! Prints the problem instances for the solver in benches/optimum, as a single JSON object. The object also includes the makespan that the
 //! kitchen achieves on each instance.
 
-use brigade::kitchen::recipe::NMinusOne;
-use brigade::simulate::arrivals::{at_once, reference_menu};
-use brigade::simulate::{Plan, run};
+use brigade_kitchen::recipe::NMinusOne;
+use brigade_simulate::arrivals::{at_once, reference_menu};
+use brigade_simulate::{Plan, run};
 
 /// Problem sizes: each line layout is paired with two pizza counts. The counts are small enough for the solver to handle.
 const SIZES: [(&str, [usize; 2]); 3] = [("1/2/1", [6, 8]), ("2/3/1", [6, 8]), ("2/4/2", [7, 9])];

@@ -1,9 +1,9 @@
 //! Instances for the benchmark: the reference set, and random hybrid flow shops as in the literature.
 
-use brigade::kitchen::Recipe;
-use brigade::kitchen::recipe::built_in_menu;
-use brigade::simulate::arrivals::reference_menu;
-use brigade::simulate::chance::Chance;
+use brigade_kitchen::Recipe;
+use brigade_kitchen::recipe::built_in_menu;
+use brigade_simulate::arrivals::reference_menu;
+use brigade_simulate::chance::Chance;
 
 /// A group of similar instances that share a line layout.
 pub struct Set {

@@ -1,11 +1,11 @@
 //! Prints the results for each instance set and scheduling policy under three conditions: exact task durations, noisy task durations, and
 //! robot failures.
 
-use brigade::kitchen::Settings;
-use brigade::kitchen::recipe::NMinusOne;
-use brigade::simulate::arrivals::{Rate, at_once, at_rate};
-use brigade::simulate::plan::{Arrival, Failures};
-use brigade::simulate::{Outcome, Plan, run};
+use brigade_kitchen::Settings;
+use brigade_kitchen::recipe::NMinusOne;
+use brigade_simulate::arrivals::{Rate, at_once, at_rate};
+use brigade_simulate::plan::{Arrival, Failures};
+use brigade_simulate::{Outcome, Plan, run};
 
 use super::sets::Set;
 

@@ -6,10 +6,11 @@ use std::sync::Arc;
 
 use anyhow::{Result, bail};
 
-use crate::mqtt::broker::{Access, Options};
-use crate::node::start_broker;
-use crate::telemetry;
-use crate::tls::{self, Identity};
+use brigade_controller::node::start_broker;
+use brigade_mqtt::broker::{Access, Options};
+use brigade_net::tls;
+use brigade_net::tls::Identity;
+use brigade_web::telemetry;
 
 #[derive(clap::Args)]
 pub struct Args {

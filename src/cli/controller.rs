@@ -6,8 +6,8 @@ use std::process::ExitCode;
 
 use brigade_setup::{INVALID_CONFIGURATION, serve_node};
 
-use crate::config::Config;
-use crate::http::access::Mode;
+use brigade_controller::config::Config;
+use brigade_controller::http::access::Mode;
 
 #[derive(clap::Args)]
 pub struct Args {

@@ -237,7 +237,7 @@ async fn dispatch(command: Command, out: Out<'_>) -> Result<(), Failure> {
     };
     let is_shut_out = |failure: &Failure| matches!(failure, Failure::Unreachable { .. } | Failure::Refused(_));
     if own_token.is_some() && done.as_ref().is_err_and(is_shut_out) && LocalNode::is_removed() {
-        return Err(Failure::Node(crate::raft::REMOVED.to_owned()));
+        return Err(Failure::Node(brigade_replica::REMOVED.to_owned()));
     }
     if done.as_ref().is_err_and(Failure::reports_no_leader) {
         alarm::raise(&session).await;

@@ -11,8 +11,9 @@ use brigade_adapter::pairing::{Pairing, RemovalWatch, find_state_dir};
 use brigade_demo::Mishap;
 use brigade_web::invitation::{Code, Kind};
 
-use crate::device::line::{self, Line};
-use crate::{protocol, telemetry};
+use brigade_device_sim::line;
+use brigade_device_sim::line::Line;
+use brigade_web::telemetry;
 
 pub use brigade_demo::Fault;
 
@@ -24,7 +25,7 @@ pub struct Args {
     line: Option<PathBuf>,
     /// Name of the kitchen to connect to [default: from --line, or demo]
     #[arg(long)]
-    kitchen: Option<protocol::Id>,
+    kitchen: Option<brigade_protocol::Id>,
     /// Broker URL; repeatable [default: from --line, or mqtt://127.0.0.1:1883]
     #[arg(long, value_name = "URL")]
     broker: Vec<String>,

@@ -8,9 +8,9 @@ use anyhow::{Context, Result, anyhow, bail};
 
 use tokio::time::timeout;
 
-use crate::mqtt::{Client, Error, Event, Options};
-use crate::tls::Dialer;
 use brigade_ctl::{hint_for_connection, with_scheme};
+use brigade_mqtt::{Client, Error, Event, Options};
+use brigade_net::tls::Dialer;
 
 /// Maximum number of characters printed from an error response.
 const ERROR_CHARS_MAX: usize = 500;

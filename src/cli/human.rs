@@ -11,11 +11,12 @@ use brigade_adapter::pairing::{Pairing, RemovalWatch, find_state_dir};
 use brigade_tablet::{self as human, PageAccess, Station};
 use brigade_web::invitation::{Code, Kind};
 
-use crate::device::runtime;
-use crate::protocol::signature::PublicKey;
-use crate::protocol::{DeviceId, Id};
-use crate::telemetry;
-use crate::tls::{self, Acceptor, Dialer, Identity};
+use brigade_device::runtime;
+use brigade_net::tls;
+use brigade_net::tls::{Acceptor, Dialer, Identity};
+use brigade_protocol::signature::PublicKey;
+use brigade_protocol::{DeviceId, Id};
+use brigade_web::telemetry;
 
 /// Minimum length of the page's token. Shorter tokens could be guessed.
 const TOKEN_CHARACTERS_MIN: usize = 16;

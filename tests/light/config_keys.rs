@@ -1,7 +1,8 @@
 //! Checks that each configuration key declares what it is, and that each declaration has a key.
 
-use brigade::backend::{self, Options};
-use brigade::config::{self, Config};
+use brigade_backend::Options;
+use brigade_controller::config;
+use brigade_controller::config::Config;
 use brigade_net::config_keys::Key;
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -40,7 +41,7 @@ fn check<T: DeserializeOwned>(declared: &[Key]) {
 #[test]
 fn each_key_of_a_node_and_of_the_backend_is_declared() {
     check::<Config>(config::declared::DECLARED);
-    check::<Options>(backend::declared::DECLARED);
+    check::<Options>(brigade_backend::declared::DECLARED);
 }
 
 #[test]

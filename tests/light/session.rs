@@ -4,10 +4,11 @@
 #[expect(dead_code, reason = "the test replaces `main`")]
 mod example;
 
-use brigade::device::line::{self, Line, LineHandle};
-use brigade::history::DeviceFact;
-use brigade::mqtt::broker::testing::AnyBroker;
-use brigade::protocol::*;
+use brigade_device_sim::line;
+use brigade_device_sim::line::{Line, LineHandle};
+use brigade_history::DeviceFact;
+use brigade_mqtt::broker::testing::AnyBroker;
+use brigade_protocol::*;
 use brigade_testkit::python;
 use brigade_testkit::session_controller;
 use python::Robot;
@@ -131,7 +132,7 @@ async fn device_refuses_instruction_with_old_epoch() {
 #[tokio::test]
 async fn devices_switch_broker_and_finish_running_tasks() {
     let [embedded, other] =
-        [0, 1].map(|_| brigade::mqtt::broker::Broker::start(brigade::mqtt::broker::Options::loopback()).unwrap());
+        [0, 1].map(|_| brigade_mqtt::broker::Broker::start(brigade_mqtt::broker::Options::loopback()).unwrap());
     let (line, _stop) = start(vec![embedded.url(), other.url()], &["robot1", "oven1"]);
     let mut controller = Controller::connect(&embedded.url(), &kitchen()).await;
     let mut second = Controller::connect(&other.url(), &kitchen()).await;
@@ -148,7 +149,7 @@ async fn devices_switch_broker_and_finish_running_tasks() {
 #[tokio::test]
 async fn devices_disconnect_from_broker_that_has_no_controller() {
     let [without_controller, with_controller] =
-        [0, 1].map(|_| brigade::mqtt::broker::Broker::start(brigade::mqtt::broker::Options::loopback()).unwrap());
+        [0, 1].map(|_| brigade_mqtt::broker::Broker::start(brigade_mqtt::broker::Options::loopback()).unwrap());
     let (_line, _stop) = start(vec![without_controller.url(), with_controller.url()], &["robot1"]);
     let mut controller = Controller::connect(&with_controller.url(), &kitchen()).await;
     controller.until_known("robot1").await;
@@ -220,7 +221,7 @@ async fn third_party_robot_works_with_simulated_oven() {
 
 #[tokio::test]
 async fn example_oven_heats_only_while_baking() {
-    use brigade::device::runtime::{Options, Runtime};
+    use brigade_device::runtime::{Options, Runtime};
     let (broker, pins) = (AnyBroker::all().remove(0), tempfile::tempdir().unwrap());
     let read_heater = || std::fs::read_to_string(pins.path().join("heater")).unwrap();
     std::fs::write(pins.path().join("sensor"), "0").unwrap();

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
-use brigade::node::traces::trace_id;
+use brigade_controller::node::traces::trace_id;
 use brigade_testkit::process;
 use process::{Kitchen, wait_for};
 use serde_json::Value;

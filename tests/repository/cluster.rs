@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use brigade::mqtt::{Client, Options, Publication, Qos};
+use brigade_mqtt::{Client, Options, Publication, Qos};
 use brigade_testkit::process;
 use process::{Kitchen, Process, brigade, free_address, run, wait_for};
 use serde_json::json;

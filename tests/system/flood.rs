@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
-use brigade::tls::Dialer;
+use brigade_net::tls::Dialer;
 use brigade_testkit::process;
 use process::{Kitchen, PATIENCE, wait_for};
 use serde_json::json;

@@ -7,11 +7,12 @@ use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 
-use brigade::device::line::{self, Line, LineHandle};
-use brigade::device::runtime;
-use brigade::device::sim::{Place, World};
-use brigade::protocol::Id;
-use brigade::tls::Dialer;
+use brigade_device::runtime;
+use brigade_device_sim::line;
+use brigade_device_sim::line::{Line, LineHandle};
+use brigade_device_sim::sim::{Place, World};
+use brigade_net::tls::Dialer;
+use brigade_protocol::Id;
 use brigade_tablet::{self as human, Options, PageAccess, Station};
 use brigade_testkit::process;
 use process::{Kitchen, brigade, run, wait_for};

@@ -2,7 +2,7 @@
 
 use anyhow::{Result, anyhow};
 
-use brigade_kitchen::order::archive_key;
+use brigade_kitchen::orders::order::archive_key;
 use brigade_kitchen::{ArchivedOrder, Kitchen, OrderId};
 use brigade_replica::RaftNode;
 

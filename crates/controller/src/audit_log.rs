@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 
 use brigade_kitchen::AuditRecord;
-use brigade_kitchen::audit::Section;
+use brigade_kitchen::people::audit::Section;
 use brigade_replica::{ArchiveRow, RaftNode};
 
 /// Returns at most `limit` records with numbers below `before`, newest first.

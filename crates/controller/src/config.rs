@@ -29,7 +29,7 @@ use figment::Figment;
 use figment::providers::Serialized;
 use serde::{Deserialize, Serialize};
 
-use brigade_kitchen::ceiling::BAKE_MS_MAX;
+use brigade_kitchen::devices::ceiling::BAKE_MS_MAX;
 use brigade_kitchen::{Millis, NodeId, Recipe, Rules, Settings};
 use brigade_mqtt::broker;
 use brigade_net::tls::{self, ClusterSecret, Identity};

@@ -3,8 +3,8 @@
 use brigade_api::Message;
 use brigade_api::languages::Translation;
 use brigade_kitchen::ids::OptionId;
-use brigade_kitchen::incident::Subject;
 use brigade_kitchen::item::{Choice, Part, Quantity};
+use brigade_kitchen::people::incident::Subject;
 use brigade_kitchen::{Item, Kitchen, Order, RecipeId};
 
 /// Returns the number that staff call out: the shop's own, or else the daily number. None for an older order that has neither.

@@ -1,6 +1,7 @@
 //! Adapts the shared token functions to the kitchen's `TokenHash`.
 
-use brigade_kitchen::{TokenHash, access};
+use brigade_kitchen::TokenHash;
+use brigade_kitchen::people::access;
 use brigade_web::access::token;
 
 pub use token::draw;

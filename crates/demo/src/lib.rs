@@ -47,7 +47,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use brigade_kitchen::Settings;
-use brigade_kitchen::limit::Line;
+use brigade_kitchen::schedule::limit::Line;
 use brigade_net::clock::boottime_ms;
 use brigade_net::shutdown;
 use brigade_simulate_cli::order_file::ExportArgs;

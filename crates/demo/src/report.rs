@@ -4,8 +4,8 @@ use serde::Serialize;
 use serde_json::Value;
 
 use brigade_kitchen::Recipe;
-use brigade_kitchen::limit::{Line, lower_bound};
 use brigade_kitchen::recipe::built_in_menu;
+use brigade_kitchen::schedule::limit::{Line, lower_bound};
 use brigade_simulate::Floor;
 
 use super::damage::Damage;

@@ -4,18 +4,18 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::access::NewToken;
-use super::assignment::{AssignedOrder, BackendAnswer};
-use super::audit::AuditContext;
-use super::device::Facts;
 use super::ids::{DeviceId, Epoch, InstructionId, Millis, NodeId, OrderId, PizzaId, TokenId};
-use super::incident::Decision;
 use super::recipe::Recipe;
 use super::refusal::Refusal;
 use super::report::Report;
 use super::rules::Rules;
 use super::settings::Settings;
 use super::{ClusterId, Item, MenuChange, Rival};
+use crate::backend::assignment::{AssignedOrder, BackendAnswer};
+use crate::devices::device::Facts;
+use crate::people::access::NewToken;
+use crate::people::audit::AuditContext;
+use crate::people::incident::Decision;
 
 /// An entry in the Raft log: a command with the proposer's timestamp.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -255,7 +255,7 @@ pub struct NewOrder {
     pub allergy: crate::allergens::Allergy,
     /// The caller's decision to accept all conflicts with the allergy.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
-    pub consent: Option<crate::order::RemakeRequest>,
+    pub consent: Option<crate::orders::order::RemakeRequest>,
     /// If not empty, `consent` covers only these conflicts.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub shown_conflicts: std::collections::BTreeSet<crate::allergens::Conflict>,

@@ -3,13 +3,13 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::access::Role;
 use super::command::Source;
 use super::ids::{DeviceId, Epoch, InstructionId, NodeId, OrderId, PizzaId, TokenId};
-use super::order::OrderStatus;
-use super::pizza::{DiscardReason, PizzaState};
 use super::report::AttemptId;
 use super::rules::Rules;
+use crate::orders::order::OrderStatus;
+use crate::orders::pizza::{DiscardReason, PizzaState};
+use crate::people::access::Role;
 
 /// Something that happened in the kitchen.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -31,58 +31,49 @@ pub mod status;
 pub mod webhooks;
 pub mod work;
 
-pub use backend::{assignment, feed};
-pub use devices::{ceiling, device, learned, paths};
-pub use leadership::{cluster, in_charge};
-pub use orders::{food_safety, order, pizza};
-pub use people::{access, audit, holds, incident};
-pub use schedule::limit;
-pub use state::{invariants, rows, table};
-pub use work::{attempt, disputes, outbox};
-
-pub use access::{NewToken, Role, Token, TokenHash};
-pub use assignment::{AssignedOrder, Assignment, BackendAnswer, BackendStanding};
-pub use attempt::{Attempt, AttemptState, Outcome};
-pub use audit::{AuditContext, AuditOutcome, AuditRecord};
+pub use backend::assignment::{AssignedOrder, Assignment, BackendAnswer, BackendStanding};
 pub use brigade_types::{
     ClusterId, Conveyor, Item, Layout, Photo, allergens, dish, ids, item, report, text, vocabulary,
 };
 pub use brigade_types::{Ticket, booking, day_starts, figures, formula, handover, hours, personal, prices, ticket};
-pub use cluster::Rival;
 pub use command::{Act, Command, Directive, Entry, Life, NewOrder, Reply, Source};
-pub use device::{ActionFact, Device, Facts, Standing};
 pub use devices::ceiling::Misfit;
 pub use devices::control::Uncontrolled;
+pub use devices::device::{ActionFact, Device, Facts, Standing};
 pub use devices::escalations::Escalation;
 pub use event::Event;
-pub use holds::{Hold, HoldTarget};
 pub use ids::{DeviceId, Epoch, InstructionId, Lane, Millis, NodeId, OrderId, PizzaId, RecipeId, TokenId};
-pub use in_charge::InCharge;
-pub use incident::{Decision, Incident, Question};
+pub use leadership::cluster::Rival;
+pub use leadership::in_charge::InCharge;
 pub use menu::MenuChange;
 pub use message::render_text;
-pub use order::{ArchivedOrder, Order, OrderStatus};
 pub use orders::changes::OrderChange;
 pub use orders::editing::{Edit, Timing};
 pub use orders::numbering::BusinessDay;
+pub use orders::order::{ArchivedOrder, Order, OrderStatus};
 pub use orders::outage::Delay;
+pub use orders::pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
 pub use orders::standstill::StandstillWatch;
 pub use orders::stranded::Stranded;
-pub use outbox::{After, Instruction, Op, Params, Task};
+pub use people::access::{NewToken, Role, Token, TokenHash};
+pub use people::audit::{AuditContext, AuditOutcome, AuditRecord};
+pub use people::holds::{Hold, HoldTarget};
+pub use people::incident::{Decision, Incident, Question};
 pub use people::{Clearance, Urgency};
-pub use pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
 pub use recipe::{Gate, Recipe};
 pub use refusal::Refusal;
 pub use report::{
     Ages, AttemptId, CommandResult, Condition, Content, Job, Mode, Report, TaskId, TaskReport, TaskState,
 };
-pub use rows::{Archive, BadRow, Row};
 pub use rules::Rules;
 pub use settings::Settings;
 pub use state::meta::Meta;
+pub use state::rows::{Archive, BadRow, Row};
 pub use status::KitchenStatus;
 pub use vocabulary::{Action, DeviceKind, Verdict};
+pub use work::attempt::{Attempt, AttemptState, Outcome};
 pub use work::observations::Observation;
+pub use work::outbox::{After, Instruction, Op, Params, Task};
 pub use work::{HomeFact, UnattendedOven};
 
 use message::{Denial, Message, Violation};
@@ -213,7 +204,7 @@ impl Kitchen {
                 orders::write_off_pizza(self, *pizza, actor, reason, archive)
             }
             Command::ConfirmCleaning { device, actor, reason } => {
-                devices::confirm_cleaning(self, device, &order::RemakeRequest::new(actor, reason))
+                devices::confirm_cleaning(self, device, &orders::order::RemakeRequest::new(actor, reason))
             }
             Command::Configure { settings } => self.configure(settings),
             Command::PutHours { hours } => orders::put_hours(self, hours.as_ref()),

@@ -3,10 +3,10 @@
 use serde::{Deserialize, Serialize};
 
 use super::event::Event;
-use super::feed::News;
 use super::settings::NMinusOne;
 use super::state::meta::keeps_in_meta;
 use super::{Action, Kitchen, Millis};
+use crate::backend::feed::News;
 use crate::{devices, journal, schedule};
 
 /// Capacity of a stage: how many of its devices are up. For ovens and cameras, lanes are counted instead of devices.

@@ -18,7 +18,7 @@ pub use brigade_types::webhook::{
 use crate::message::{Denial, Detail, Message, Violation};
 use crate::state::clock::Clock;
 use crate::state::meta::keeps_in_meta;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{Millis, Order, Refusal, Reply, render_text};
 
 /// Maximum number of webhooks. Every status change costs one extra log entry per webhook.

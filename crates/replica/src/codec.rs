@@ -8,7 +8,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use brigade_kitchen::Entry;
-use brigade_kitchen::rows::from_message_pack;
+use brigade_kitchen::state::rows::from_message_pack;
 
 /// Version byte at the start of every record. Readers reject any other version.
 const VERSION: u8 = 1;

@@ -4,7 +4,8 @@
 
 use std::fmt::Debug;
 
-use brigade_kitchen::{Applied, Kitchen, Row, invariants};
+use brigade_kitchen::state::invariants;
+use brigade_kitchen::{Applied, Kitchen, Row};
 
 use super::codec::encode;
 

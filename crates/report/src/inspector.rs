@@ -5,9 +5,9 @@
 use jiff::tz::TimeZone;
 
 use brigade_api::{Language, Message};
-use brigade_kitchen::food_safety::{COLUMNS, text};
 use brigade_kitchen::formula::unescape_cell;
 use brigade_kitchen::item::Choice;
+use brigade_kitchen::orders::food_safety::{COLUMNS, text};
 use brigade_kitchen::{ArchivedOrder, Item, OrderId, Pizza};
 use brigade_menu::xlsx::{self, Cell};
 

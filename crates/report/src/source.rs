@@ -3,8 +3,8 @@
 use std::io;
 use std::ops::Bound::{Excluded, Unbounded};
 
-use brigade_kitchen::order::archive_key;
-use brigade_kitchen::rows::InMemory;
+use brigade_kitchen::orders::order::archive_key;
+use brigade_kitchen::state::rows::InMemory;
 use brigade_kitchen::{ArchivedOrder, Kitchen, OrderId, RecipeId};
 
 use crate::Error;

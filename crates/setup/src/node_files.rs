@@ -87,7 +87,7 @@ fn write_node(text: &mut String, home: &Home, grant: &NodeGrant, ports: &Ports) 
     if grant.incarnation != 1 {
         writeln!(text, "incarnation = {}", grant.incarnation)?;
     }
-    if grant.bake_ms_max != brigade_kitchen::ceiling::BAKE_MS_MAX {
+    if grant.bake_ms_max != brigade_kitchen::devices::ceiling::BAKE_MS_MAX {
         writeln!(text, "bake_ms_max = {}", grant.bake_ms_max)?;
     }
     let (peer, api) = (ports.peer.address.clone(), ports.api.address.clone());

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use brigade_kitchen::limit::Workload;
-use brigade_kitchen::paths::Paths;
+use brigade_kitchen::devices::paths::Paths;
+use brigade_kitchen::schedule::limit::Workload;
 use brigade_kitchen::{Action, Device, DeviceId, Facts, Lane, Recipe, Standing};
 
 use crate::{BadPlan, LinePlan};

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use brigade_kitchen::device::actions_of;
+use brigade_kitchen::devices::device::actions_of;
 use brigade_kitchen::{
     Action, ActionFact, AttemptId, CommandResult, Condition, Content, DeviceId, DeviceKind, Epoch, Facts,
     InstructionId, Lane, Millis, Mode, Report, Task, TaskReport, TaskState,

@@ -1,6 +1,7 @@
 //! Input for a simulation: a line of devices, a menu, orders, failures, and the site's settings.
 
-use brigade_kitchen::limit::{self, SteadyRate};
+use brigade_kitchen::schedule::limit;
+use brigade_kitchen::schedule::limit::SteadyRate;
 use brigade_kitchen::{Conveyor, DeviceKind, Millis, Recipe, RecipeId, Rules, Settings};
 
 /// Number of devices of each kind.

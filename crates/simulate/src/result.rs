@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use brigade_kitchen::limit::{Bottleneck, Line, lower_bound};
 use brigade_kitchen::report::Job;
+use brigade_kitchen::schedule::limit::{Bottleneck, Line, lower_bound};
 use brigade_kitchen::{
     Action, DiscardReason, Event, Kitchen, Millis, OrderId, OrderStatus, PizzaId, PizzaState, Recipe, RecipeId, Reply,
 };

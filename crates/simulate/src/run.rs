@@ -4,7 +4,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 use std::ops::{ControlFlow, Range};
 
-use brigade_kitchen::rows::{self, InMemory};
+use brigade_kitchen::state::rows;
+use brigade_kitchen::state::rows::InMemory;
 use brigade_kitchen::{
     Applied, AttemptId, Command, Content, Decision, DeviceKind, Directive, Entry, Instruction, InstructionId, Kitchen,
     Life, Millis, NewOrder, Op, PizzaId, Question, Reply, Report,
@@ -266,7 +267,7 @@ impl<'a> Simulation<'a> {
         let applied = self.kitchen.apply_in_memory(self.index, &entry, &self.archive);
         #[cfg(test)]
         if self.index.is_multiple_of(100) {
-            brigade_kitchen::invariants::check(&self.kitchen).expect("all invariants hold after every entry");
+            brigade_kitchen::state::invariants::check(&self.kitchen).expect("all invariants hold after every entry");
         }
         if let Some(log) = &mut self.log {
             log.push(entry);

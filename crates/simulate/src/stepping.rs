@@ -1,6 +1,6 @@
 //! A simulated kitchen that its caller moves through time, so that several of them can run beside one backend.
 
-use brigade_kitchen::rows::InMemory;
+use brigade_kitchen::state::rows::InMemory;
 use brigade_kitchen::{Command, DeviceKind, Kitchen, Millis, Reply};
 
 use super::plan::Plan;

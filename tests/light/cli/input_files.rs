@@ -28,8 +28,8 @@ fn configuration_and_secrets_mean_the_same_in_every_form() {
     );
     for (config, token) in list_forms(&text).into_iter().zip(list_forms(&format!("{TOKEN}\n"))) {
         fs::write(&path, config).and(fs::write(&secret, token)).unwrap();
-        let config = brigade::config::Config::load(&path).unwrap();
-        assert_eq!(config.access_options().unwrap().admin, Some(brigade::http::access::hash(TOKEN)));
+        let config = brigade_controller::config::Config::load(&path).unwrap();
+        assert_eq!(config.access_options().unwrap().admin, Some(brigade_controller::http::access::hash(TOKEN)));
         assert_eq!(config.leader_options().credentials.unwrap().1, TOKEN);
         assert_eq!(brigade::cli::ctl::token::find(Some(&secret), None).unwrap().unwrap(), TOKEN);
     }

@@ -290,7 +290,7 @@ fn times_are_the_kitchens_in_tables_and_utc_in_json() {
         command.env("TZ", "America/Chicago");
         run(command)
     };
-    let day = brigade_api::rfc3339(brigade::clock::wall_ms() + 3 * 86_400_000)[..10].to_owned();
+    let day = brigade_api::rfc3339(brigade_net::clock::wall_ms() + 3 * 86_400_000)[..10].to_owned();
     let until = format!("{day}T10:04:00.000Z");
     // A new kitchen may reject this command until it has raised its rules version.
     let mark = || show(&["sold-out", "recipe", "funghi", "--until", &until, "--json"]).stdout;
@@ -421,6 +421,6 @@ fn food_safety_verification_detects_changed_records() {
 #[test]
 fn version_names_release_and_rules_version() {
     let expected =
-        format!("brigade {} (rules version {})\n", env!("CARGO_PKG_VERSION"), brigade::kitchen::Rules::NEWEST);
+        format!("brigade {} (rules version {})\n", env!("CARGO_PKG_VERSION"), brigade_kitchen::Rules::NEWEST);
     assert_eq!(run(brigade(&["--version"])).stdout, expected);
 }

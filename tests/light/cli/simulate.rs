@@ -56,7 +56,7 @@ fn line_that_cannot_make_a_pizza_is_refused_with_the_reason() {
         (r#"["pass"]"#, r#"["pas"]"#, "cook reaches pas, which is neither"),
         (r#""robot.both","#, r#""robot.both", reach = ["oven1", "pass"],"#, "no complete path through oven2"),
     ] {
-        std::fs::write(&file, brigade::device::line::READY_MADE[0].1.replace(from, to)).unwrap();
+        std::fs::write(&file, brigade_device_sim::line::READY_MADE[0].1.replace(from, to)).unwrap();
         for command in ["simulate", "demo"] {
             let ended = run(brigade(&[command, "--line", file.path().to_str().unwrap()]));
             assert!(ended.code() != 0 && ended.stderr.contains(reason), "{command}: {}", ended.stderr);

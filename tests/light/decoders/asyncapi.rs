@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use brigade::protocol::{
+use brigade_protocol::{
     AllCmd, Cmd, Conn, Facts, Heartbeat, Id, Leader, Leaf, Lease, Message, Observation, Payload, State, Topic,
 };
 use jsonschema::{Draft, Registry, Resource, Validator};

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use brigade::config::Config;
-use brigade::device::line::Line;
+use brigade_controller::config::Config;
+use brigade_device_sim::line::Line;
 use proptest::prelude::*;
 
 use crate::decoders::mutation::{cases, mutated, says_what_is_wrong, survives};

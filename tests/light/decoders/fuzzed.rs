@@ -1,13 +1,13 @@
 //! Fuzzes the parsers of what users bring. The adapter's own tests fuzz device output.
 
-use brigade::backend::import::{Mapping, import_order};
-use brigade::kitchen::recipe::built_in_menu;
-use brigade::simulate::order_file::{Options, OrderFile};
-use brigade::web::calendar::Calendar;
 use brigade_api::kitchen::placing::NewOrderBody;
 use brigade_api::menu_reading::ReadingQuery;
 use brigade_api::{json, parse_rfc3339, rfc3339};
+use brigade_backend::import::{Mapping, import_order};
+use brigade_kitchen::recipe::built_in_menu;
+use brigade_simulate::order_file::{Options, OrderFile};
 use brigade_testkit::fuzz::fuzz;
+use brigade_web::calendar::Calendar;
 use serde_json::Value;
 
 #[test]

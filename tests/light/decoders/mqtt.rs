@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use brigade::kitchen::Kitchen;
-use brigade::leader::intake;
-use brigade::leader::memory::Memory;
-use brigade::protocol::{Error, Leaf, Message, Payload, Topic, instruction_id_of};
+use brigade_controller::leader::intake;
+use brigade_controller::leader::memory::Memory;
+use brigade_kitchen::Kitchen;
+use brigade_protocol::{Error, Leaf, Message, Payload, Topic, instruction_id_of};
 use proptest::prelude::*;
 
 use crate::decoders::mutation::{cases, mutated, says_what_is_wrong, survives};
@@ -117,5 +117,5 @@ fn oversized_payload_is_refused_before_parsing() {
         let error = Message::decode(leaf, &oversized).expect_err("the payload is too large");
         assert!(is_too_large(&error), "{leaf:?}: {error}");
     }
-    assert_eq!(brigade::protocol::State::BYTES_MAX, 16_384);
+    assert_eq!(brigade_protocol::State::BYTES_MAX, 16_384);
 }

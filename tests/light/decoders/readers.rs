@@ -1,12 +1,12 @@
 //! Properties of the readers that the kitchen, the backend, `ctl` and the importers share.
 
-use brigade::kitchen::formula::{escape_cell, unescape_cell};
-use brigade::kitchen::item::{shorten_note, validate_short_note};
-use brigade::kitchen::text::clean_line;
-use brigade::web::calendar::Calendar;
 use brigade_api::kitchen::placing::EditBody;
 use brigade_api::{json, parse_rfc3339};
+use brigade_kitchen::formula::{escape_cell, unescape_cell};
+use brigade_kitchen::item::{shorten_note, validate_short_note};
+use brigade_kitchen::text::clean_line;
 use brigade_testkit::fuzz::seeded;
+use brigade_web::calendar::Calendar;
 use jiff::fmt::strtime::BrokenDownTime;
 use jiff::tz::Offset;
 use proptest::prelude::*;

@@ -2,8 +2,8 @@
 //! robots report to the simulated world.
 
 use brigade::cli::local::record::Record;
-use brigade::device::sim::ForeignFact;
-use brigade::history::DeviceFact;
+use brigade_device_sim::sim::ForeignFact;
+use brigade_history::DeviceFact;
 use proptest::prelude::*;
 
 use crate::decoders::mutation::{cases, mutated, says_what_is_wrong, survives};

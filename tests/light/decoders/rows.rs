@@ -3,11 +3,11 @@
 
 use std::sync::LazyLock;
 
-use brigade::kitchen::device::actions_of;
-use brigade::kitchen::recipe::built_in_menu;
-use brigade::kitchen::rows::InMemory;
-use brigade::kitchen::{ActionFact, Command, DeviceKind, Entry, Facts, Kitchen, NewOrder, NewToken, Report, Role};
-use brigade::protocol::{State, decode};
+use brigade_kitchen::devices::device::actions_of;
+use brigade_kitchen::recipe::built_in_menu;
+use brigade_kitchen::state::rows::InMemory;
+use brigade_kitchen::{ActionFact, Command, DeviceKind, Entry, Facts, Kitchen, NewOrder, NewToken, Report, Role};
+use brigade_protocol::{State, decode};
 use proptest::prelude::*;
 use proptest::sample::Index;
 
@@ -48,7 +48,7 @@ static KITCHEN: LazyLock<Vec<Row>> = LazyLock::new(|| {
         vec![Command::TakeCharge { node: 1, incarnation: 1, gap_measured: true, kitchen: String::new() }];
     commands.extend(built_in_menu().into_iter().map(|recipe| Command::PutRecipe { recipe }));
     for (name, kind) in [("b", DeviceKind::BeforeOven), ("o", DeviceKind::Oven), ("a", DeviceKind::AfterOven)] {
-        let device: brigade::kitchen::DeviceId = name.parse().expect("the ID is valid");
+        let device: brigade_kitchen::DeviceId = name.parse().expect("the ID is valid");
         commands.push(Command::RecordFacts { device: device.clone(), boot: 7, facts: facts(kind) });
         commands.push(Command::RecordReport { device, report: report() });
     }

@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use brigade::http::access::{Options, ensure_admin_token, hash};
-use brigade::kitchen::Role;
+use brigade_controller::http::access::{Options, ensure_admin_token, hash};
+use brigade_kitchen::Role;
 use reqwest::{Method, RequestBuilder, StatusCode};
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;

@@ -1,7 +1,7 @@
 //! Tests the list of problems, and what a receiver of alerts gets and may answer.
 
 use axum::extract::Request;
-use brigade::kitchen::webhooks::{Endpoint, Secret, Webhook};
+use brigade_kitchen::webhooks::{Endpoint, Secret, Webhook};
 use brigade_testkit::receiver::allow_loopback;
 use brigade_web::webhook::Sender;
 use brigade_web::webhook::alerts::{Alert, describe_failures};

@@ -28,7 +28,7 @@ pub fn check_answer(method: &str, path: &str, answer: &Answer) {
 
 #[test]
 fn openapi_document_matches_golden_file() {
-    described::is_golden(&brigade::http::describe_api(), GOLDEN);
+    described::is_golden(&brigade_controller::http::describe_api(), GOLDEN);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

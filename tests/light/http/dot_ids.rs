@@ -4,11 +4,11 @@
 use std::path::Path;
 
 use brigade::cli::Cli;
-use brigade::config::Config;
-use brigade::http::access::{Options, hash};
-use brigade::kitchen::recipe::built_in_menu;
-use brigade::kitchen::{Command, DeviceKind, Epoch, Rules};
-use brigade::protocol::Topic;
+use brigade_controller::config::Config;
+use brigade_controller::http::access::{Options, hash};
+use brigade_kitchen::recipe::built_in_menu;
+use brigade_kitchen::{Command, DeviceKind, Epoch, Rules};
+use brigade_protocol::Topic;
 use clap::Parser;
 use reqwest::StatusCode;
 use serde_json::{Value, json};

@@ -3,10 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use brigade::http::access::RULES;
-use brigade::http::{Api, Sources};
-use brigade::kitchen::Role;
-use brigade::leader::backend_sync::ChangeLimits;
+use brigade_controller::http::access::RULES;
+use brigade_controller::http::{Api, Sources};
+use brigade_controller::leader::backend_sync::ChangeLimits;
+use brigade_kitchen::Role;
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use brigade::http::{Api, Limits, serve};
+use brigade_controller::http::{Api, Limits, serve};
 use reqwest::{Method, StatusCode};
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};

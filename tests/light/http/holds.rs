@@ -1,8 +1,8 @@
 //! Tests that only the owner can lift a hold or end maintenance. Other users need an override, which is audited.
 
-use brigade::kitchen::{Command, DeviceKind, Facts};
-use brigade::leader::dispatch::zones_due;
-use brigade::leader::memory::Memory;
+use brigade_controller::leader::dispatch::zones_due;
+use brigade_controller::leader::memory::Memory;
+use brigade_kitchen::{Command, DeviceKind, Facts};
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 

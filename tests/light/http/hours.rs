@@ -1,9 +1,9 @@
 //! Tests opening hours and the edits of orders, over HTTP and on the command line.
 
-use brigade::clock::wall_ms;
 use brigade_api::hours::HoursBody;
 use brigade_api::{parse_rfc3339, rfc3339};
 use brigade_controller::config::SiteConfig;
+use brigade_net::clock::wall_ms;
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 

@@ -1,7 +1,7 @@
 //! Tests options, notes, sold-out marks and stock through the API and `brigade ctl`.
 
-use brigade::http::access::Options;
-use brigade::kitchen::Rules;
+use brigade_controller::http::access::Options;
+use brigade_kitchen::Rules;
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 

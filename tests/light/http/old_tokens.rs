@@ -1,7 +1,7 @@
 //! Tests the tokens of release 0.1.0, in which shops placed their orders with the `backend` role.
 
-use brigade::kitchen::Rules;
-use brigade::kitchen::recipe::built_in_menu;
+use brigade_kitchen::Rules;
+use brigade_kitchen::recipe::built_in_menu;
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 

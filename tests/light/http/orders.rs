@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use axum::body::{Body, to_bytes};
 use axum::http::Request;
-use brigade::http::Api;
-use brigade::kitchen::{Command, NewOrder};
+use brigade_controller::http::Api;
+use brigade_kitchen::{Command, NewOrder};
 use futures::future::join_all;
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};

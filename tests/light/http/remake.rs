@@ -1,9 +1,9 @@
 //! Tests reporting bad pizzas over HTTP and on the command line. The kitchen has three devices, which do nothing but report that they are
 //! idle.
 
-use brigade::kitchen::device::actions_of;
-use brigade::kitchen::{ActionFact, Command, Condition, DeviceId, DeviceKind, Facts, Mode, Report};
-use brigade::raft::RaftNode;
+use brigade_kitchen::devices::device::actions_of;
+use brigade_kitchen::{ActionFact, Command, Condition, DeviceId, DeviceKind, Facts, Mode, Report};
+use brigade_replica::RaftNode;
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
@@ -34,7 +34,7 @@ pub async fn announce_devices(node: &RaftNode) {
     let (epoch, _) = node.take_charge(1).await.unwrap();
     let propose = async |command| drop(node.propose(command, Some(epoch)).await.unwrap());
     let settings = node.with_kitchen(|kitchen| {
-        brigade::kitchen::Settings { guarded_cell: true, ..kitchen.settings().clone() }.under(kitchen.rules())
+        brigade_kitchen::Settings { guarded_cell: true, ..kitchen.settings().clone() }.under(kitchen.rules())
     });
     propose(Command::Configure { settings }).await;
     for (id, kind) in [("b1", DeviceKind::BeforeOven), ("oven1", DeviceKind::Oven), ("a1", DeviceKind::AfterOven)] {

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use brigade::http::{Api, Limits, Sources, serve};
+use brigade_controller::http::{Api, Limits, Sources, serve};
 use reqwest::StatusCode;
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};

@@ -1,8 +1,8 @@
 //! A kitchen that requires tokens, with one recipe and three idle devices, for tests with several callers.
 
-use brigade::kitchen::recipe::built_in_menu;
-use brigade::kitchen::{self, Command, Rules};
-use brigade::raft::RaftNode;
+use brigade_kitchen::recipe::built_in_menu;
+use brigade_kitchen::{Command, Rules};
+use brigade_replica::RaftNode;
 use reqwest::StatusCode;
 use serde_json::Value;
 
@@ -43,7 +43,7 @@ impl Site {
 
     /// Applies a command as the node in charge.
     pub async fn apply(&self, command: Command) {
-        let epoch = self.node().with_kitchen(kitchen::Kitchen::epoch);
+        let epoch = self.node().with_kitchen(brigade_kitchen::Kitchen::epoch);
         self.node().propose(command, Some(epoch)).await.unwrap();
     }
 

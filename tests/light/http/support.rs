@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use brigade::http::{Api, ClusterInfo, Limits, Sources, access, serve};
-use brigade::kitchen::recipe::built_in_menu;
-use brigade::kitchen::{Command, NodeId, Rules};
-use brigade::leader;
-use brigade::leader::backend_sync::ChangeLimits;
-use brigade::raft::{Options, Peer, RaftNode, server};
-use brigade::tls::Dialer;
+use brigade_controller::http::{Api, ClusterInfo, Limits, Sources, access, serve};
+use brigade_controller::leader;
+use brigade_controller::leader::backend_sync::ChangeLimits;
+use brigade_kitchen::recipe::built_in_menu;
+use brigade_kitchen::{Command, NodeId, Rules};
+use brigade_net::tls::Dialer;
+use brigade_replica::{Options, Peer, RaftNode, server};
 use brigade_testkit::patience::wait_within;
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
@@ -107,7 +107,7 @@ impl Kitchen {
                 (100 * factor, 400 * factor, 800 * factor);
             options.propose_limit = Duration::from_secs(2 * factor);
             if let Some(backup) = backup {
-                brigade::raft::backup::restore(backup, &options, None).unwrap();
+                brigade_replica::backup::restore(backup, &options, None).unwrap();
             }
             members.insert(id, start(options, peer, api, access.clone()).await);
         }
@@ -117,7 +117,7 @@ impl Kitchen {
         let kitchen = Self { members, _dir: dir };
         let leader = kitchen.leader().await;
         let node = &kitchen.members[&leader].node;
-        let epoch = node.with_kitchen(brigade::kitchen::Kitchen::epoch);
+        let epoch = node.with_kitchen(brigade_kitchen::Kitchen::epoch);
         node.propose(Command::RaiseRules { to: rules }, Some(epoch)).await.unwrap();
         kitchen
     }
@@ -234,7 +234,7 @@ pub fn sources(node: &RaftNode, stop: &CancellationToken) -> Sources {
         access: access::Options::open(),
         polled: Some(ChangeLimits { margin_ms: 0, accept_configuration: true }),
         webhooks: Default::default(),
-        more_metrics: Some(std::sync::Arc::new(brigade::telemetry::record())),
+        more_metrics: Some(std::sync::Arc::new(brigade_web::telemetry::record())),
         stop: stop.clone(),
     }
 }

@@ -1,6 +1,6 @@
 //! Tests that the API rejects control characters, and that `brigade ctl` escapes any that come from devices or old records.
 
-use brigade::kitchen::{AuditContext, Command, DeviceKind, Epoch, Facts};
+use brigade_kitchen::{AuditContext, Command, DeviceKind, Epoch, Facts};
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 

@@ -1,8 +1,8 @@
 //! Tests what an attacker can do with a stolen API token. The thief must not be able to move a device that is on hold, exceed the maximum
 //! bake time, add a token, or make an order vanish.
 
-use brigade::http::access::{RULES, hash};
-use brigade::kitchen::{Command, Op, Role};
+use brigade_controller::http::access::{RULES, hash};
+use brigade_kitchen::{Command, Op, Role};
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use brigade::kitchen::webhooks::{Delivery, Secret, SendResult, Webhook};
+use brigade_kitchen::webhooks::{Delivery, Secret, SendResult, Webhook};
 use brigade_testkit::cluster::Cluster;
 use brigade_testkit::process;
 use brigade_testkit::receiver;

@@ -6,8 +6,8 @@
 
 use std::collections::BTreeMap;
 
-use brigade::kitchen::Rules;
 use brigade_check_history::{Answer, DeviceFact, History, Need, ReplicaEvent, calls};
+use brigade_kitchen::Rules;
 use reqwest::Method;
 use serde_json::json;
 

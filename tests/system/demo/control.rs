@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use brigade::tls::Dialer;
+use brigade_net::tls::Dialer;
 use reqwest::Method;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};

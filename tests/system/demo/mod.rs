@@ -10,8 +10,8 @@ mod running;
 
 use std::process::{Command, Output};
 
-use brigade::device::line::Line;
-use brigade::mqtt::{Client, Error, Event, Options};
+use brigade_device_sim::line::Line;
+use brigade_mqtt::{Client, Error, Event, Options};
 use brigade_testkit::process;
 use brigade_testkit::python;
 use process::wait_for;
@@ -70,7 +70,7 @@ fn orders_are_delivered_through_conveyor_oven() {
 
 #[test]
 fn orders_are_delivered_on_each_ready_made_line() {
-    for (name, _) in brigade::device::line::READY_MADE {
+    for (name, _) in brigade_device_sim::line::READY_MADE {
         let (report, output) = run_demo(&["--orders", "2", "--pizzas", "1", "--speed", SPEED, "--line", name]);
         assert_all_delivered_once(&report, 2, 2);
         assert!(output.status.success(), "{name}");
@@ -136,7 +136,7 @@ fn secured_demo_rejects_unknown_clients_and_completes_orders_across_failovers() 
 
 #[test]
 fn demo_works_with_real_mosquitto() {
-    let broker = brigade::mqtt::broker::testing::Mosquitto::start().expect("mosquitto is installed by `make test`");
+    let broker = brigade_mqtt::broker::testing::Mosquitto::start().expect("mosquitto is installed by `make test`");
     let (report, output) = run_demo(&["--orders", "2", "--pizzas", "2", "--speed", SPEED, "--broker", &broker.url()]);
     assert_all_delivered_once(&report, 2, 4);
     assert!(output.status.success());
@@ -155,7 +155,7 @@ const LINE_WITHOUT_PREP: &str = r#"
 
 #[test]
 fn third_party_robots_work_in_demo() {
-    let broker = brigade::mqtt::broker::testing::Mosquitto::start().expect("mosquitto is installed by `make test`");
+    let broker = brigade_mqtt::broker::testing::Mosquitto::start().expect("mosquitto is installed by `make test`");
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let line = dir.path().join("line.toml");
     std::fs::write(&line, LINE_WITHOUT_PREP).expect("the directory is writable");

@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use brigade::simulate::chance::Chance;
-use brigade::simulate::order_file::{Options, OrderFile};
+use brigade_simulate::chance::Chance;
+use brigade_simulate::order_file::{Options, OrderFile};
 use serde_json::Value;
 
 use crate::demo::{SPEED, assert_all_delivered_once, run_demo};
@@ -43,7 +43,7 @@ fn generate_export(path: &Path) {
 
 /// Returns the number of orders and pizzas on the day with the most pizzas.
 fn count_busiest_day(path: &Path) -> (usize, usize) {
-    let menu = brigade::kitchen::recipe::built_in_menu();
+    let menu = brigade_kitchen::recipe::built_in_menu();
     let file = OrderFile::parse(&std::fs::read(path).unwrap(), &menu, &Options::default()).unwrap();
     let days =
         file.list_days().into_iter().map(|(_, day)| (day.len(), day.iter().map(|o| o.arrival.items.len()).sum()));

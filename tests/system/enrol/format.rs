@@ -1,7 +1,7 @@
 //! Tests the signature format. The test vector in the protocol documentation was created with Python's `cryptography` package.
 
-use brigade::protocol::signature::{Rejection, SigningKey, sign, verify};
-use brigade::protocol::{EPOCH_MAX, Epoch, InstructionId, Lease, decode, encode};
+use brigade_protocol::signature::{Rejection, SigningKey, sign, verify};
+use brigade_protocol::{EPOCH_MAX, Epoch, InstructionId, Lease, decode, encode};
 
 const TOPIC: &str = "brigade/v1/k1/all/cmd";
 const HOLD: &[u8] = br#"{"v":1,"id":"9-0","epoch":1099511627777,"idx":9,"op":"hold"}"#;
@@ -40,5 +40,5 @@ fn largest_signed_lease_fits_within_size_limit() {
 
 #[test]
 fn epoch_limit_equals_last_epoch_of_last_incarnation() {
-    assert_eq!(Epoch::new(brigade_kitchen::cluster::INCARNATION_MAX, (1 << 40) - 1), EPOCH_MAX);
+    assert_eq!(Epoch::new(brigade_kitchen::leadership::cluster::INCARNATION_MAX, (1 << 40) - 1), EPOCH_MAX);
 }

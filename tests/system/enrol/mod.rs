@@ -11,9 +11,9 @@ mod thieves;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use brigade::mqtt::{Client, Event, Options, Publication, Qos};
-use brigade::protocol::signature::{PublicKey, SigningKey};
-use brigade::tls::Dialer;
+use brigade_mqtt::{Client, Event, Options, Publication, Qos};
+use brigade_net::tls::Dialer;
+use brigade_protocol::signature::{PublicKey, SigningKey};
 use brigade_testkit::cluster::Cluster;
 use brigade_testkit::process;
 use process::{Ended, Process, brigade, free_address, run, wait_for};

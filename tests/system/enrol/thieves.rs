@@ -1,7 +1,8 @@
 //! Tests attacks on a running kitchen. The attacker has a stolen device key, a node's broker password, or control of the broker.
 
-use brigade::device::line::{self, Line, LineHandle};
-use brigade::protocol::signature::sign;
+use brigade_device_sim::line;
+use brigade_device_sim::line::{Line, LineHandle};
+use brigade_protocol::signature::sign;
 use tokio_util::sync::CancellationToken;
 
 use super::*;

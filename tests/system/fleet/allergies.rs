@@ -1,6 +1,6 @@
 //! Tests that a guest's allergy travels between the backend and a real kitchen in both directions, whichever side calls.
 
-use brigade::tls::Dialer;
+use brigade_net::tls::Dialer;
 use reqwest::Method;
 use serde_json::{Value, json};
 

@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use brigade::clock::wall_ms;
 use brigade_api::rfc3339;
+use brigade_net::clock::wall_ms;
 use brigade_testkit::patience::wait_within;
 use reqwest::Method;
 use serde_json::{Value, json};

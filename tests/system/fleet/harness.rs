@@ -6,7 +6,7 @@ use std::time::Duration;
 use brigade::cli::local::{
     Backend, Client, Cook, Placed, Plan as SitePlan, Processes, Site, processes, wait_until_open,
 };
-use brigade::config::BackendConfig;
+use brigade_controller::config::BackendConfig;
 use brigade_testkit::link::Link;
 use brigade_testkit::patience::wait_within;
 use rand::RngExt;

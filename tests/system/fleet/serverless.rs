@@ -82,7 +82,7 @@ async fn kitchens_cook_and_leases_expire_while_instances_are_frozen_and_replaced
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let (address, router) =
         (listener.local_addr().unwrap(), axum::Router::new().fallback(forward).with_state(platform.clone()));
-    let _gateway = AbortOnDropHandle::new(tokio::spawn(brigade::web::serve(
+    let _gateway = AbortOnDropHandle::new(tokio::spawn(brigade_web::serve(
         listener,
         router,
         Default::default(),

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use brigade::cli::local::processes::use_program;
-use brigade::kitchen::Rules;
+use brigade_kitchen::Rules;
 use brigade_testkit::patience::{PATIENCE, wait_for};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
@@ -50,7 +50,7 @@ async fn wait_for_cluster(fleet: &mut Fleet, what: &str, condition: impl Fn(&Val
 async fn read_cluster(fleet: &Fleet) -> Option<Value> {
     let kitchen = &fleet.kitchens[0];
     let leader = kitchen.client.leader().await?;
-    let http = brigade::tls::Dialer::plain().http().timeout(Duration::from_secs(2)).build().ok()?;
+    let http = brigade_net::tls::Dialer::plain().http().timeout(Duration::from_secs(2)).build().ok()?;
     let url = format!("{}/v1/cluster", kitchen.site.apis()[leader as usize - 1]);
     http.get(url).send().await.ok()?.json().await.ok()
 }

@@ -3,8 +3,8 @@
 use std::io::{Read, Write};
 use std::net::TcpStream;
 
-use brigade::mqtt::broker::password;
-use brigade::mqtt::broker::{Access, Broker, Options};
+use brigade_mqtt::broker::password;
+use brigade_mqtt::broker::{Access, Broker, Options};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use crate::input::process::PATIENCE;

@@ -6,12 +6,12 @@ mod logs;
 mod rates;
 mod secrets;
 
-use brigade::kitchen::recipe::SPAN_MS_MAX;
+use brigade_kitchen::recipe::SPAN_MS_MAX;
 use brigade_testkit::process;
 use std::time::{Duration, Instant};
 
-use brigade::mqtt::broker::testing::{AnyBroker, Mosquitto};
-use brigade::mqtt::{Client, Event, Options, Publication, Qos};
+use brigade_mqtt::broker::testing::{AnyBroker, Mosquitto};
+use brigade_mqtt::{Client, Event, Options, Publication, Qos};
 use process::{Kitchen, wait_for};
 use serde_json::json;
 

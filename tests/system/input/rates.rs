@@ -2,9 +2,9 @@
 
 use std::time::Instant;
 
-use brigade::leader::throttle::Throttle;
-use brigade::mqtt::{Publication, Qos};
-use brigade::protocol::{Leaf, Topic};
+use brigade_controller::leader::throttle::Throttle;
+use brigade_mqtt::{Publication, Qos};
+use brigade_protocol::{Leaf, Topic};
 use serde_json::json;
 
 use crate::input::process::{Kitchen, wait_for};

@@ -2,7 +2,7 @@
 
 use std::os::unix::fs::PermissionsExt;
 
-use brigade::device::line::Line;
+use brigade_device_sim::line::Line;
 
 use crate::input::process::{Node, brigade, run};
 
@@ -29,7 +29,7 @@ fn new_or_empty_data_directory_becomes_private() {
     let dir = tempfile::tempdir().unwrap();
     std::fs::create_dir(dir.path().join("empty")).unwrap();
     for name in ["new/data", "empty"] {
-        let claimed = brigade::node::claim(&dir.path().join(name)).unwrap();
+        let claimed = brigade_controller::node::claim(&dir.path().join(name)).unwrap();
         assert_eq!(claimed.metadata().unwrap().permissions().mode() & 0o777, 0o700, "{name}");
     }
 }

@@ -56,7 +56,7 @@ fn replica_without_majority_reports_election_first_and_names_no_dead_leader() {
 #[test]
 fn kitchen_held_on_old_rules_names_member_until_it_is_upgraded() {
     let mut site = Site::without_devices(3, None);
-    let old = brigade::kitchen::Rules::NEWEST.0 - 1;
+    let old = brigade_kitchen::Rules::NEWEST.0 - 1;
     // Start afresh with the old rules. Then upgrade every node but node 3, which stays down.
     site.cluster.kill_all();
     ALL.into_iter().for_each(|node| std::fs::remove_dir_all(&site.cluster.nodes[&node].data_dir).unwrap());

@@ -8,9 +8,9 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use brigade::cli::local::Record;
-use brigade::protocol::Epoch;
 use brigade_api::{parse_rfc3339, rfc3339};
 use brigade_net::clock::wall_ms;
+use brigade_protocol::Epoch;
 use brigade_testkit::cluster::Cluster;
 use brigade_testkit::process::{brigade, wait_for};
 use rustix::process::Signal;

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
-use brigade::mqtt::{Client, Event, Message, Options, Qos};
-use brigade::protocol::{DeviceId, Epoch, Heartbeat, Leaf, Lease, Topic, decode};
+use brigade_mqtt::{Client, Event, Message, Options, Qos};
+use brigade_protocol::{DeviceId, Epoch, Heartbeat, Leaf, Lease, Topic, decode};
 use tokio::runtime::Runtime;
 
 /// Time to wait before reconnecting to a broker.

@@ -1,6 +1,6 @@
 //! Tests a new kitchen whose three nodes don't start together.
 
-use brigade::kitchen::Rules;
+use brigade_kitchen::Rules;
 use brigade_testkit::process::wait_for;
 use serde_json::json;
 

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use brigade::kitchen::rows::{self, InMemory, decode};
-use brigade::kitchen::{Applied, Command, Entry, Kitchen, Meta, Question, Reply, Rules};
+use brigade_kitchen::state::rows;
+use brigade_kitchen::state::rows::{InMemory, decode};
+use brigade_kitchen::{Applied, Command, Entry, Kitchen, Meta, Question, Reply, Rules};
 use serde_json::{Value, json};
 
 use super::log::Recording;

@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::path::Path;
 
-use brigade::kitchen::Rules;
+use brigade_kitchen::Rules;
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;

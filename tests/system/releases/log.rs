@@ -4,8 +4,9 @@ use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-use brigade::kitchen::rows::{self, InMemory, decode};
-use brigade::kitchen::{Entry, Kitchen, Rules};
+use brigade_kitchen::state::rows;
+use brigade_kitchen::state::rows::{InMemory, decode};
+use brigade_kitchen::{Entry, Kitchen, Rules};
 use brigade_net::secret::hex;
 use flate2::read::GzDecoder;
 use sha2::{Digest, Sha256};
@@ -148,7 +149,12 @@ fn entries_of_every_old_rules_version_can_be_imported() {
             for (index, entry) in (1..).zip(&entries).skip(kitchen.index() as usize).take(TAIL_ENTRIES) {
                 let applied = kitchen.import(index, entry, &archive);
                 rows::write(&mut archive, &applied.archive);
-                assert_eq!(brigade::kitchen::invariants::check(&kitchen), Ok(()), "{}, entry {index}", path.display());
+                assert_eq!(
+                    brigade_kitchen::state::invariants::check(&kitchen),
+                    Ok(()),
+                    "{}, entry {index}",
+                    path.display()
+                );
             }
         }
     }

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use brigade::kitchen::rows::{self, InMemory};
-use brigade::kitchen::{Rules, invariants};
+use brigade_kitchen::Rules;
+use brigade_kitchen::state::invariants;
+use brigade_kitchen::state::rows;
+use brigade_kitchen::state::rows::InMemory;
 
 use super::log::{list_files, load_kitchen, read_frames, read_rows};
 

@@ -32,7 +32,7 @@ fn find_migrations(release: &Path) -> PathBuf {
 
 #[test]
 fn every_rules_version_has_golden_files() {
-    let newest = brigade::kitchen::Rules::NEWEST.0;
+    let newest = brigade_kitchen::Rules::NEWEST.0;
     let numbers: Vec<String> =
         releases().iter().filter_map(|path| Some(path.file_name()?.to_str()?.to_owned())).collect();
     assert_eq!(numbers, (1..=newest).map(|n| n.to_string()).collect::<Vec<_>>());

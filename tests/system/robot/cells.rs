@@ -1,6 +1,6 @@
 //! Tests an oven that has no sensor. The oven's contents are inferred from the robots' actions.
 
-use brigade::protocol::{Action, After, Mode, TaskStart, TaskState};
+use brigade_protocol::{Action, After, Mode, TaskStart, TaskState};
 
 use crate::robot::rig::Rig;
 use crate::robot::session_controller::{Controller, task};

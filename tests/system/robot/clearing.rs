@@ -1,6 +1,6 @@
 //! Tests how a sensorless lane is marked as empty after a person has cleared it.
 
-use brigade::protocol::{Action, Cmd, CommandResult, InstructionId, Leaf, Op, Topic};
+use brigade_protocol::{Action, Cmd, CommandResult, InstructionId, Leaf, Op, Topic};
 
 use crate::robot::process::{Kitchen, Process, brigade, run, wait_for};
 use crate::robot::rig::{ROBOT, Rig};

@@ -1,8 +1,8 @@
 //! Runs the conformance checks against the adapter. The `--still` hook asks the machine whether it has stopped.
 
-use brigade::protocol::signature::SigningKey;
-use brigade::tls::Dialer;
 use brigade_conform::{Finding, Hand, Hands, Options, Report};
+use brigade_net::tls::Dialer;
+use brigade_protocol::signature::SigningKey;
 use futures::future::join_all;
 
 use crate::robot::arm::{Arm, FORMS};

@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::sync::mpsc;
 
-use brigade::protocol::{Action, Condition, Mode, Op, TaskStart, TaskState};
+use brigade_protocol::{Action, Condition, Mode, Op, TaskStart, TaskState};
 use futures::future::join_all;
 
 use crate::robot::arm::serve_http;

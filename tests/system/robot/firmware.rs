@@ -4,9 +4,10 @@
 #[expect(dead_code, reason = "the test replaces `main`")]
 mod example;
 
-use brigade::device::runtime::{Options, Runtime};
-use brigade::mqtt::broker::{self, Broker};
-use brigade::protocol::Action;
+use brigade_device::runtime::{Options, Runtime};
+use brigade_mqtt::broker;
+use brigade_mqtt::broker::Broker;
+use brigade_protocol::Action;
 use tokio_util::sync::CancellationToken;
 
 use crate::robot::session_controller::{Controller, task};

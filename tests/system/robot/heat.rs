@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::time::{Duration, Instant};
 
-use brigade::protocol::{Action, After, TaskStart, TaskState};
+use brigade_protocol::{Action, After, TaskStart, TaskState};
 
 use crate::robot::process::wait_for;
 use crate::robot::rig::Rig;

@@ -1,6 +1,6 @@
 //! Tests that a hold ends the motion of a robot, whether or not the robot can pause.
 
-use brigade::protocol::{Action, Op, TaskStart, TaskState};
+use brigade_protocol::{Action, Op, TaskStart, TaskState};
 
 use crate::robot::arm::{Arm, FORMS};
 use crate::robot::rig::{ROBOT, Rig};

@@ -1,6 +1,6 @@
 //! Tests the environment variables, messages and configuration errors described in docs/devices/adapter.md.
 
-use brigade::protocol::{Action, Condition, Mode};
+use brigade_protocol::{Action, Condition, Mode};
 
 use crate::robot::process::{brigade, run};
 use crate::robot::rig::{ROBOT, Rig};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use brigade::protocol::{Action, Mode, Op, TaskState};
+use brigade_protocol::{Action, Mode, Op, TaskState};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 

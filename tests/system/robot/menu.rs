@@ -1,6 +1,6 @@
 //! Tests that an order's options and notes reach a robot's script, and that hopper levels reach the API.
 
-use brigade::protocol::{dish, item};
+use brigade_protocol::{dish, item};
 use serde_json::{Value, json};
 
 use crate::robot::process::{Kitchen, Process, brigade, run, wait_for};
@@ -15,7 +15,7 @@ printf '["%s", %s, %s]' "$DEVICE_SIZE" "$DEVICE_OPTIONS" "$DEVICE_RECIPE_PARAMS"
 fn largest_item_reaches_script_and_notes_cannot_inject_commands() {
     let ids: Vec<String> = (0..item::OPTIONS_MAX).map(|n| format!("o{n:047}")).collect();
     let (id, filler) = (&ids[0], "x".repeat(dish::PARAMS_BYTES_MAX - r#"{"a":"","b":0.25}"#.len()));
-    let mut recipe = json!(brigade::kitchen::recipe::built_in_menu()[0]);
+    let mut recipe = json!(brigade_kitchen::recipe::built_in_menu()[0]);
     recipe["id"] = json!(id);
     recipe["params"] = json!({ "a": filler, "b": 0.25 });
     recipe["sizes"] = json!({ id: { "title": "", "uses_pct": 100 } });

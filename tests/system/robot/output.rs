@@ -2,7 +2,7 @@
 
 use std::io::Write;
 
-use brigade::protocol::{Action, TaskState};
+use brigade_protocol::{Action, TaskState};
 
 use crate::robot::arm::serve_http;
 use crate::robot::rig::{ROBOT, Rig};

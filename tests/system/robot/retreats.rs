@@ -1,7 +1,7 @@
 //! Tests what the adapter accepts as evidence that a robot is out of the way, and that a motion ends without the adapter.
 
-use brigade::protocol::{Act, Action, Cmd, CommandResult, Epoch, Mode, Op, TaskStart, TaskState};
 use brigade_conform::{Hands, Options};
+use brigade_protocol::{Act, Action, Cmd, CommandResult, Epoch, Mode, Op, TaskStart, TaskState};
 use serde_json::json;
 
 use crate::robot::process::{brigade, run, wait_for};
@@ -102,7 +102,7 @@ async fn conformance_kit_tells_home_from_script_that_ignores_it() {
             broker: rig.broker.url(),
             credentials: None,
             signing_key: None,
-            dialer: brigade::tls::Dialer::plain(),
+            dialer: brigade_net::tls::Dialer::plain(),
             kitchen: "k1".parse().unwrap(),
             device: "arm".parse().unwrap(),
             only: vec!["R13".to_owned()],

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use brigade::mqtt::broker::{Broker, Options};
+use brigade_mqtt::broker::{Broker, Options};
 
 use crate::robot::process::{Process, brigade};
 use crate::robot::session_controller::Controller;
@@ -49,7 +49,7 @@ impl Rig {
     }
 
     pub fn write_file(&self, name: &str, text: &str) {
-        brigade::files::replace(&self.path(name), text, 0o700).unwrap();
+        brigade_net::files::replace(&self.path(name), text, 0o700).unwrap();
     }
 
     pub async fn connect_controller(&self) -> Controller {

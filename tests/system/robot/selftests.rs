@@ -1,6 +1,6 @@
 //! Tests that a self-test reaches a machine that declares one, and that its outcome is the instruction's result.
 
-use brigade::protocol::{Action, CommandResult, InstructionId, Op};
+use brigade_protocol::{Action, CommandResult, InstructionId, Op};
 
 use crate::robot::rig::{ROBOT, Rig};
 use crate::robot::session_controller::{Controller, task};

@@ -66,7 +66,7 @@ fn trial_fails_with_the_cause_and_starts_no_later_step() {
     ];
     for (options, script, cause, calls) in cases {
         let dir = create_machine(script);
-        brigade::files::replace(&dir.path().join("pressed"), r#"echo '{"estop": true}'"#, 0o700).unwrap();
+        brigade_net::files::replace(&dir.path().join("pressed"), r#"echo '{"estop": true}'"#, 0o700).unwrap();
         let ended = run(create_trial(dir.path(), &format!("--kind before-oven --name tried --yes {options}")));
         assert!(ended.code() == 1 && ended.stderr.lines().last().unwrap().contains(cause), "{}", ended.stderr);
         // After a failed `stop`, a helper process sends another one.
@@ -130,7 +130,7 @@ async fn conformance_kit_finds_home_that_fails_only_inside_the_oven() {
             broker: rig.broker.url(),
             credentials: None,
             signing_key: None,
-            dialer: brigade::tls::Dialer::plain(),
+            dialer: brigade_net::tls::Dialer::plain(),
             kitchen: "k1".parse().unwrap(),
             device: "arm".parse().unwrap(),
             only: vec!["G1".to_owned(), "R13.2".to_owned()],

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use brigade::mqtt::{Client, Event, Options, Publication, Qos};
-use brigade::protocol::signature::SigningKey;
+use brigade_mqtt::{Client, Event, Options, Publication, Qos};
+use brigade_protocol::signature::SigningKey;
 use serde_json::{Value, json};
 
 use crate::sites::process::{Kitchen, PATIENCE, wait_for};

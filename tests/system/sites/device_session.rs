@@ -1,8 +1,9 @@
 //! Tests a device that receives messages from two clusters. Both clusters use the same key, epoch and instruction IDs.
 
-use brigade::device::{Session, Status, Verifier, sim};
-use brigade::protocol::signature::{SigningKey, sign};
-use brigade::protocol::{ClusterId, Cmd, Condition, DeviceKind, Epoch, InstructionId, Leaf, Op, cluster, encode};
+use brigade_device::{Session, Status, Verifier};
+use brigade_device_sim::sim;
+use brigade_protocol::signature::{SigningKey, sign};
+use brigade_protocol::{ClusterId, Cmd, Condition, DeviceKind, Epoch, InstructionId, Leaf, Op, cluster, encode};
 
 fn encode_cmd(sender: Option<u64>, epoch: Epoch, idx: u64, op: Op) -> Vec<u8> {
     let cmd = Cmd { id: InstructionId { index: idx, n: 0 }, boot: 7, epoch, idx, ttl_ms: 1_000, op };

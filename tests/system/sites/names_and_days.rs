@@ -1,7 +1,7 @@
 //! Tests the `[site]` section: the title and the business day.
 
-use brigade::config::SiteConfig;
 use brigade_api::{parse_rfc3339, rfc3339};
+use brigade_controller::config::SiteConfig;
 
 use crate::sites::process::{Kitchen, Node, brigade, run};
 
@@ -42,7 +42,7 @@ fn export_and_audit_log_use_business_days() {
     let kitchen = Kitchen::open_with(|node| node.more.insert_str(0, site)).with_devices();
     kitchen.order("late-guest");
     kitchen.wait_until_ready("late-guest");
-    let today = &rfc3339(brigade::clock::wall_ms())[..10];
+    let today = &rfc3339(brigade_net::clock::wall_ms())[..10];
     for command in [&["food-safety", "export"][..], &["audit"]] {
         let finds = |range: &[&str]| kitchen.ctl(&[command, range].concat()).contains("late-guest");
         assert!(finds(&["--to", today]) && !finds(&["--from", today]));

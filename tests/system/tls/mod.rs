@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use brigade::tls::{Dialer, Identity, PeerHttp};
+use brigade_net::tls::{Dialer, Identity, PeerHttp};
 use brigade_testkit::cluster::{Addresses, Cluster};
 use brigade_testkit::process;
 use process::{Process, brigade, free_address, run, wait_for};

@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use brigade::tls::{Acceptor, ClusterSecret, Dialer, Node, Stream};
+use brigade_net::tls::{Acceptor, ClusterSecret, Dialer, Node, Stream};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use brigade_kitchen::order::is_revocation;
+use brigade_kitchen::orders::order::is_revocation;
 use brigade_protocol::exchange::{Held, News};
 use brigade_protocol::recall::{Recall, RecalledOrder};
 

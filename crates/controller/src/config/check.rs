@@ -11,7 +11,7 @@ use brigade_kitchen::{NodeId, Recipe, Refusal, Rules};
 use super::{Config, Error, NodeConfig};
 use crate::address::{is_host, is_host_and_port};
 
-use brigade_kitchen::cluster::INCARNATION_MAX;
+use brigade_kitchen::leadership::cluster::INCARNATION_MAX;
 
 /// Returns all errors in the configuration, most serious first.
 pub(super) fn faults(config: &Config) -> Vec<Error> {

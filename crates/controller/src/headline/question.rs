@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use brigade_api::Message;
-use brigade_kitchen::incident::{Question, Subject};
 use brigade_kitchen::menu::{Declaration, KeptPrecaution, Loosening, RemovedAllergen};
+use brigade_kitchen::people::incident::{Question, Subject};
 use brigade_kitchen::{DeviceId, Kitchen, Millis, Misfit, OrderId, PizzaId, Place, Stranded, Uncontrolled};
 
 use super::allergies;

@@ -148,8 +148,8 @@ fn instruction_to_empty_ovens_needs_lasting_outage_and_follows_stop() {
 
 #[test]
 fn question_that_needs_hands_says_to_halt_robots() {
-    use brigade_kitchen::disputes::Claim;
-    use brigade_kitchen::incident::Question;
+    use brigade_kitchen::people::incident::Question;
+    use brigade_kitchen::work::disputes::Claim;
 
     let (pizza, oven) = ("1.0.0".parse().unwrap(), || "oven1".parse().unwrap());
     let place = || brigade_kitchen::Place { device: oven(), lane: 0 };

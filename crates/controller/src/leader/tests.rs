@@ -1,9 +1,9 @@
 //! Unit tests for the leader's decision logic. They build `Kitchen` and `Memory` directly, without a node, broker or
 //! clock.
 
-use brigade_kitchen::device::actions_of;
+use brigade_kitchen::devices::device::actions_of;
 use brigade_kitchen::recipe::built_in_menu;
-use brigade_kitchen::rows::InMemory;
+use brigade_kitchen::state::rows::InMemory;
 use brigade_kitchen::{Ages, AttemptState, Command, DeviceId, Entry, Epoch, Kitchen, Life, Millis, NewOrder, Report};
 use brigade_protocol as protocol;
 use brigade_protocol::{

@@ -7,8 +7,8 @@ use tokio::time::sleep;
 use tracing::warn;
 
 use brigade_kitchen::hours::DAY_MS;
-use brigade_kitchen::order::{archive_number_key, number_of};
 use brigade_kitchen::orders::guests::GuestChange;
+use brigade_kitchen::orders::order::{archive_number_key, number_of};
 use brigade_kitchen::personal::erase_guest;
 use brigade_kitchen::{Command, OrderId};
 use brigade_replica::RaftNode;

@@ -11,7 +11,7 @@ use reqwest::header::{AUTHORIZATION, HeaderMap, HeaderValue};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use brigade_kitchen::limit::Line;
+use brigade_kitchen::schedule::limit::Line;
 use brigade_net::tls::Dialer;
 
 use super::{guests, wishes};

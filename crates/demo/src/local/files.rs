@@ -9,7 +9,7 @@ use brigade_controller::config::{
     AccessConfig, BackendConfig, Config, MenuConfig, NodeConfig, RaftConfig, SiteConfig, StorageConfig,
 };
 use brigade_controller::http::access;
-use brigade_kitchen::ceiling::BAKE_MS_MAX;
+use brigade_kitchen::devices::ceiling::BAKE_MS_MAX;
 use brigade_kitchen::recipe::built_in_menu;
 use brigade_kitchen::{Action, Settings};
 use brigade_line_file::{DeviceLine, Line};

@@ -19,7 +19,7 @@ use serde_json::Value;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use brigade_kitchen::limit::Line;
+use brigade_kitchen::schedule::limit::Line;
 use brigade_line_file::DeviceLine;
 
 pub use backend::Backend;

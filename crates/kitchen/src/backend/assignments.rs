@@ -9,14 +9,14 @@
 //! while without the backend. Once the lease has expired, no more backend orders are started, but those already started are
 //! finished.
 
-use crate::assignment::{AssignedOrder, Assignment, BackendAnswer};
+use super::assignment::{AssignedOrder, Assignment, BackendAnswer};
+use super::feed::News;
 use crate::command::{NewOrder, Reply, Source};
-use crate::feed::News;
 use crate::ids::OrderId;
 use crate::message::{Denial, Message, OrderReason};
-use crate::order::archived_order;
-use crate::order::{Order, OrderStatus};
-use crate::rows::Archive;
+use crate::orders::order::archived_order;
+use crate::orders::order::{Order, OrderStatus};
+use crate::state::rows::Archive;
 use crate::{Kitchen, Pizza, PizzaId, menu, orders};
 
 /// Number of upcoming pizzas to announce for each before-oven robot.

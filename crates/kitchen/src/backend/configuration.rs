@@ -7,7 +7,8 @@ use serde_json::{Map, Value};
 use brigade_types::error_text;
 
 use crate::message::{Denial, RecipeFlaw, Violation};
-use crate::{Recipe, Refusal, Settings, rows};
+use crate::state::rows;
+use crate::{Recipe, Refusal, Settings};
 
 /// Maximum size of an encoded recipe. A log entry has room for this and for its other fields.
 pub const RECIPE_BYTES_MAX: usize = 62 * 1024;

@@ -3,10 +3,10 @@
 use serde::{Deserialize, Serialize};
 
 use crate::ids::{DeviceId, Millis, OrderId};
-use crate::order::OrderStatus;
+use crate::orders::order::OrderStatus;
 use crate::state::clock::Clock;
 use crate::state::meta::keeps_in_meta;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{BackendAnswer, BackendStanding};
 
 /// Soft limit on the number of unacknowledged outcomes. Once the limit is reached, only notifications about orders are queued. The queue

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::merging::{Winner, merge_recipes};
 use crate::message::Denial;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{Kitchen, Recipe, RecipeId, Reply, menu};
 
 /// Number of a recipe's changes whose rollback brings back the kitchen's own values. An older one brings back the backend's.

@@ -6,7 +6,7 @@ use serde_json::{Map, Value};
 
 use super::following::undo_following;
 use crate::message::{Denial, Violation};
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{Kitchen, MenuChange, Recipe, RecipeId, Reply, Settings, menu};
 
 /// A recipe or a setting that the backend can replace.

@@ -5,13 +5,14 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::device::LaneState;
 use super::health::discipline;
-use crate::device::LaneState;
 use crate::message::{Denial, DeviceReason, Ending};
-use crate::order::RemakeRequest;
+use crate::orders::food_safety;
+use crate::orders::order::RemakeRequest;
 use crate::{
     Action, Decision, Device, DeviceId, DeviceKind, Kitchen, Millis, PizzaState, Question, Refusal, Reply, Standing,
-    food_safety, orders, people, schedule,
+    orders, people, schedule,
 };
 
 /// The state of a device that has been used since its last cleaning.

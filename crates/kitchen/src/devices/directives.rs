@@ -1,12 +1,12 @@
 //! Applies operators' directives to devices.
 
+use super::device::{Device, Recovery, Standing};
 use super::health::{control, discipline, liveness};
 use crate::command::{Directive, Life, Reply};
-use crate::device::{Device, Recovery, Standing};
 use crate::ids::DeviceId;
 use crate::message::{Denial, DeviceReason, Hint};
-use crate::outbox::Op;
 use crate::refusal::Refusal;
+use crate::work::outbox::Op;
 use crate::{Action, AuditContext, HoldTarget, Kitchen, work};
 
 pub(crate) fn direct_device(

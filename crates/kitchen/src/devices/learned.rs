@@ -12,7 +12,7 @@ use super::variation::{Reliability, Variation};
 use super::{Devices, variation};
 use crate::ids::{DeviceId, Millis, RecipeId};
 use crate::state::meta::keeps_in_meta;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::vocabulary::Action;
 use crate::{Attempt, Kitchen};
 

@@ -58,7 +58,7 @@ pub(crate) use topping_line::{
 };
 
 use crate::DeviceId;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use device::{Device, LaneState, Position, Recovery};
 
 /// The devices that have announced themselves.

@@ -2,7 +2,7 @@
 //!
 //! The condition HELD does not confirm that: a machine that can't pause reports it too, and keeps its tasks RUNNING.
 
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{DeviceId, Kitchen, Report, TaskState};
 
 /// The devices whose last report has a PAUSED task, and no RUNNING one.

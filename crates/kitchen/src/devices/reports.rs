@@ -2,16 +2,16 @@
 //! matters. Reports with lower revision numbers are ignored.
 
 use super::contents::recall;
+use super::device::{Device, Facts, Position, Standing};
 use super::directives;
 use super::health::{control, discipline, liveness, twins};
 use super::ovens::{belt, thermometer};
 use crate::command::{Life, Reply};
-use crate::device::{Device, Facts, Position, Standing};
 use crate::event::Event;
 use crate::ids::DeviceId;
-use crate::incident::Question;
 use crate::message::{Denial, DeviceReason, Ending, Violation};
-use crate::pizza::{Input, PizzaState, Place};
+use crate::orders::pizza::{Input, PizzaState, Place};
+use crate::people::incident::Question;
 use crate::refusal::Refusal;
 use crate::report::{Content, Mode, Report};
 use crate::{ClusterId, Kitchen, PizzaId, orders, people, work};

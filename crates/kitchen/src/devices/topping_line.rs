@@ -2,8 +2,8 @@
 //!
 //! As on a conveyor oven, a lane identifies a pizza, not a position. Only the pizza that started first can be taken from the line's end.
 
+use super::device::{LaneState, Recovery};
 use super::health::discipline;
-use crate::device::{LaneState, Recovery};
 use crate::message::DeviceReason;
 use crate::{
     Attempt, AttemptId, Content, Device, DeviceId, DiscardReason, Job, Kitchen, Millis, Outcome, PizzaId, Place, orders,

@@ -5,9 +5,9 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::{EnrolmentRefusal, Newcomer, members, pairing};
-use crate::access::{NAME_LENGTH_MAX, is_display_name};
 use crate::message::Denial;
-use crate::table::{Table, owns_rows};
+use crate::people::access::{NAME_LENGTH_MAX, is_display_name};
+use crate::state::table::{Table, owns_rows};
 use crate::{Kitchen, Millis, NewToken, Reply, Role, TokenHash, TokenId};
 
 /// Maximum number of stored invitations. Those that have ended are kept until the room is needed, so that their users get a clear error.

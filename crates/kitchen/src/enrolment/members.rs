@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::message::Denial;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{Kitchen, Millis, NewToken, NodeId, Reply, Role, TokenHash, TokenId};
 
 /// The actor that adds and revokes the nodes' tokens.

@@ -15,7 +15,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::message::{Denial, Detail, Message};
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{DeviceId, Kitchen, NodeId, Reply, TokenHash, TokenId};
 
 pub(crate) use invitations::Invitations;

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::EnrolmentRefusal;
 use crate::ids::is_dot_segment;
 use crate::message::Denial;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{AuditContext, DeviceId, Directive, Kitchen, Reply, Standing, TokenHash, devices};
 
 /// Maximum number of paired devices. Every node writes all of them to its broker's password file.

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::state::table::{Table, owns_rows};
 use crate::status::KitchenState;
-use crate::table::{Table, owns_rows};
 use crate::{DeviceId, Kitchen, KitchenStatus};
 
 /// The state from the time of its row until that of the next.
@@ -34,7 +34,7 @@ pub enum Stop {
 impl Availability {
     /// Decodes a row of `Series::Availability`.
     pub fn read(bytes: &[u8]) -> Result<Self, String> {
-        crate::rows::decode(bytes)
+        crate::state::rows::decode(bytes)
     }
 }
 

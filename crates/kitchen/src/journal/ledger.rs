@@ -9,7 +9,7 @@ use brigade_types::figures::DayFigures;
 use serde::{Deserialize, Serialize};
 
 use crate::orders::is_late;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{ArchivedOrder, Kitchen, OrderStatus, PizzaState};
 
 /// Head office compares at most 31 days.

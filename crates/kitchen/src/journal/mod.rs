@@ -24,7 +24,7 @@ pub(crate) use waste::{Waste, blame_device, note_waste};
 use serde::{Deserialize, Serialize};
 
 use crate::state::clock::Clock;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{Archive, DeviceId, Entry, Kitchen};
 use series::Extent;
 
@@ -78,7 +78,7 @@ pub(crate) fn note_predecessor(kitchen: &mut Kitchen) {
 
 /// Decodes a row of `Series::Hours`. None means that the kitchen has no opening hours.
 pub fn read_hours(bytes: &[u8]) -> Result<Option<crate::hours::Hours>, String> {
-    crate::rows::decode(bytes)
+    crate::state::rows::decode(bytes)
 }
 
 /// Writes the entry's rows. `before` is the clock of the previous entry.
@@ -87,14 +87,14 @@ pub(crate) fn record_entry(kitchen: &mut Kitchen, entry: &Entry, before: Clock, 
         std::mem::take(&mut kitchen.scratch.journal);
     let of_event = |event| Note::of_event(event, entry, (before, kitchen.clock), predecessor);
     notes.extend(kitchen.scratch.events.iter().filter_map(of_event));
-    let hours = has_new_hours.then(|| crate::rows::encode(&kitchen.hours()));
+    let hours = has_new_hours.then(|| crate::state::rows::encode(&kitchen.hours()));
     if notes.is_empty() && availability.is_none() && hours.is_none() {
         return;
     }
     let Some(book) = kitchen.journal.rows.get_mut(&0) else { return };
     let (position, rows) = ((kitchen.clock.wall(), kitchen.clock.index()), &mut kitchen.scratch.archive);
     if !notes.is_empty() {
-        rows.extend(book.notes.append(Series::Notes, position, crate::rows::encode(&notes), archive));
+        rows.extend(book.notes.append(Series::Notes, position, crate::state::rows::encode(&notes), archive));
         book.since_wall = book.since_wall.max(book.notes.find_kept_wall());
     }
     if let Some(hours) = hours {
@@ -104,7 +104,7 @@ pub(crate) fn record_entry(kitchen: &mut Kitchen, entry: &Entry, before: Clock, 
         rows.extend(book.availability.append(
             Series::Availability,
             position,
-            crate::rows::encode(&availability),
+            crate::state::rows::encode(&availability),
             archive,
         ));
     }

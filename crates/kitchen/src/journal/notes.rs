@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::dish::Price;
 use crate::message::Ending;
-use crate::order::RemakeRequest;
+use crate::orders::order::RemakeRequest;
 use crate::state::clock::Clock;
 use crate::{
     AttemptId, Command, Decision, DeviceId, Entry, Event, Incident, Item, Kitchen, NodeId, Order, OrderId, OrderStatus,
@@ -58,7 +58,7 @@ pub enum Note {
 impl Note {
     /// Decodes a row of `Series::Notes`.
     pub fn read(bytes: &[u8]) -> Result<Vec<Self>, String> {
-        crate::rows::decode(bytes)
+        crate::state::rows::decode(bytes)
     }
 
     pub(super) fn of_event(

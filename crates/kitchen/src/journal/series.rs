@@ -89,7 +89,7 @@ impl Extent {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::rows::{InMemory, write};
+    use crate::state::rows::{InMemory, write};
 
     #[test]
     fn full_series_loses_oldest_row_even_after_clock_was_set_back() {

@@ -3,8 +3,8 @@
 //! A device is blamed only for its own failure, never for having handled the pizza. In doubt, no device is blamed.
 
 use super::notes::{Note, add_note};
-use crate::pizza::PastAttempt;
-use crate::table::{Table, owns_rows};
+use crate::orders::pizza::PastAttempt;
+use crate::state::table::{Table, owns_rows};
 use crate::{Action, Custody, Device, DeviceId, DiscardReason, Job, Kitchen, Pizza, PizzaState, Standing};
 
 /// The number of pizzas that each device has spoilt.

@@ -7,7 +7,7 @@ use crate::command::{Entry, Reply};
 use crate::event::Event;
 use crate::ids::{Epoch, Millis, NodeId};
 use crate::message::Denial;
-use crate::pizza::{Custody, DiscardReason, PizzaState};
+use crate::orders::pizza::{Custody, DiscardReason, PizzaState};
 use crate::refusal::Refusal;
 use crate::report::Job;
 use crate::{Command, Kitchen, Rules, devices, journal, migrate, orders, work};

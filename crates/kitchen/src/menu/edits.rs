@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::{Article, announce_change, check_recipe, knows_article, remove_recipe, store_recipe};
 use crate::ids::IngredientId;
 use crate::message::{Denial, Detail};
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{Event, Kitchen, Recipe, RecipeId, Refusal, Reply, Rules};
 
 /// Maximum number of staged parts. It bounds the state that an abandoned draft leaves behind.

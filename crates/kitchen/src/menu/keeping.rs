@@ -14,7 +14,7 @@ use crate::allergens::AllergenDetails;
 use crate::dish::{RecipeOption, TemperatureRange};
 use crate::ids::{AllergenId, OptionId};
 use crate::message::Ending;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{Decision, Entry, Kitchen, Millis, Question, Recipe, RecipeId, people};
 
 type Key = (RecipeId, Precaution);

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::Article;
 use crate::Millis;
 use crate::message::{Denial, Violation};
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 
 /// Maximum duration of a temporary mark (one year).
 const MARK_MS_MAX: Millis = 366 * 86_400_000;

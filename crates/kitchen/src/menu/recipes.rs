@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::dish::Amounts;
 use crate::ids::OptionId;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{Item, Pizza, Recipe, RecipeId};
 
 /// All recipes, including removed ones. The other fields are derived from the rows, so that no log entry has to visit a large menu.

@@ -13,7 +13,7 @@ use crate::dish::{Amounts, RESERVE_AHEAD_MS};
 use crate::ids::IngredientId;
 use crate::message::{Ending, OrderReason};
 use crate::schedule::LOOK_AHEAD;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{DeviceId, Kitchen, Millis, OrderId, OrderStatus, Question, orders, people, schedule};
 
 /// Default warning level, in portions. A robot uses this many portions in about five minutes.

@@ -10,7 +10,7 @@ use super::demand::{add_amounts, amount_of};
 use crate::dish::{AMOUNT_MAX, Amounts, RESERVE_AHEAD_MS};
 use crate::ids::{DeliveryId, IngredientId};
 use crate::message::{Denial, Violation};
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{Action, Device, Kitchen, Life, Pizza, PizzaId, PizzaState, Refusal, Standing};
 
 /// Number of recent deliveries to remember for each ingredient, so that retries can be detected.

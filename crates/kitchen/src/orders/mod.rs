@@ -48,12 +48,12 @@ pub(crate) use intake::shops::{check_shop, find_order_owner};
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::assignment::Assignment;
+use crate::backend::assignment::Assignment;
 use crate::ids::OptionId;
 use crate::menu::Demand;
 use crate::schedule::{QueueKey, queue_key};
 use crate::state::meta::keeps_in_meta;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{Millis, OrderId, PizzaId, RecipeId};
 
 pub use archive::retention::{read_scheduled_row, scheduled_key};

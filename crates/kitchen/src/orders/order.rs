@@ -2,13 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::pizza::{DiscardReason, Judgement, PastAttempt, Pizza, PizzaState};
 use crate::Item;
-use crate::assignment::Assignment;
+use crate::backend::assignment::Assignment;
 use crate::command::{NewOrder, Source};
 use crate::ids::{Millis, OrderId, PizzaId};
 use crate::message::{Message, OrderReason};
-use crate::pizza::{DiscardReason, Judgement, PastAttempt, Pizza, PizzaState};
-use crate::rows::{Archive, decode};
+use crate::state::rows::{Archive, decode};
 
 /// Status of an order. An order is closed as READY, CANCELLED, FAILED or RETURNED. An archived order can still change from READY to
 /// COLLECTED and back. A READY order is opened again if one of its pizzas is remade or written off.

@@ -361,7 +361,7 @@ pub struct Pizza {
 
 impl Pizza {
     /// Creates a queued pizza.
-    pub fn new(id: PizzaId, order: &crate::order::Order, item: Item, now: Millis) -> Self {
+    pub fn new(id: PizzaId, order: &super::order::Order, item: Item, now: Millis) -> Self {
         Self {
             id,
             order: order.id.clone(),

@@ -10,7 +10,7 @@ use crate::event::Event;
 use crate::ids::{Millis, TokenId};
 use crate::message::{Denial, Violation};
 use crate::refusal::Refusal;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 
 /// Maximum number of tokens. The limit is needed because each request's token is compared with every stored token.
 pub const TOKENS_MAX: usize = 1_000;

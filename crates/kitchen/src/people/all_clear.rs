@@ -3,7 +3,7 @@
 //! People are near an arm at just these times: its installer, or the staff who empty the ovens during a power cut. A guarded cell needs
 //! no such answer, and neither does a change of leader, after which the arms have the same boot IDs.
 
-use crate::device::{Device, Recovery};
+use crate::devices::device::{Device, Recovery};
 use crate::message::Ending;
 use crate::{Action, DeviceId, Kitchen, Life, Millis, Pizza, PizzaState, Question, Standing, devices, schedule, work};
 

@@ -8,12 +8,12 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::access::Role;
+use super::access::Role;
 use crate::command::{Act, Command, Directive};
 use crate::ids::{AllergenId, Millis};
 use crate::message::{Denial, Detail, Message, OrderReason};
 use crate::orders::guests::GuestChange;
-use crate::rows::decode;
+use crate::state::rows::decode;
 use crate::{Archive, Decision, Entry, Kitchen, Reply, render_text};
 
 pub use super::audit_sections::{Section, SectionSize};

@@ -6,8 +6,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::audit::{AuditOutcome, AuditRecord, RECORDS_MAX};
-use crate::rows::encode;
 use crate::state::meta::keeps_in_meta;
+use crate::state::rows::encode;
 use crate::{Archive, Reply, Row};
 
 /// A part of the audit log.

@@ -1,7 +1,7 @@
 //! Decides what staff must be told before they reach into a station. Pages, tablets and `brigade ctl` only display the result. This module
 //! changes nothing.
 
-use crate::device::Recovery;
+use crate::devices::device::Recovery;
 use crate::{Action, Condition, Device, DeviceId, DeviceKind, Kitchen, Life, Mode, Question, Standing, schedule};
 
 /// Whether a person may reach into a station. The cases are ordered by how much is left to do.

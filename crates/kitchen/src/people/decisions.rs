@@ -1,7 +1,7 @@
 //! Lists the decisions that each question accepts. The state machine refuses all others, and the API offers exactly these.
 
+use super::incident::{Decision, Question};
 use crate::Uncontrolled;
-use crate::incident::{Decision, Question};
 
 const PIZZA_GONE: &str = "pizza_gone";
 const ON_DEVICE: &str = "on_device";

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::message::{Denial, Violation};
 use crate::state::meta::keeps_in_meta;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{AuditContext, DeviceId, Reply, Rules};
 
 /// Maximum number of holds on one device or zone. Without a limit, a caller could add any number of holds under different names.

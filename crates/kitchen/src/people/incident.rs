@@ -5,11 +5,12 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::allergens::{Conflict, describe_conflicts};
-use crate::disputes::Claim;
 use crate::ids::{DeviceId, Epoch, Millis, OrderId, PizzaId};
-use crate::pizza::Place;
+use crate::leadership::cluster;
+use crate::orders::pizza::Place;
 use crate::report::Job;
-use crate::{ClusterId, Rival, Uncontrolled, cluster};
+use crate::work::disputes::Claim;
+use crate::{ClusterId, Rival, Uncontrolled};
 
 /// The problem that an incident reports.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,12 +1,12 @@
 //! Raises and resolves incidents, and closes obsolete ones.
 
+use super::incident::{Answer, Decision, Incident, Question, Subject};
 use crate::command::Reply;
 use crate::event::Event;
 use crate::ids::{DeviceId, Millis, PizzaId};
-use crate::incident::{Answer, Decision, Incident, Question, Subject};
 use crate::message::{Denial, Ending, Message, OrderReason, Violation};
-use crate::order::RemakeRequest;
-use crate::pizza::{DiscardReason, Place};
+use crate::orders::order::RemakeRequest;
+use crate::orders::pizza::{DiscardReason, Place};
 use crate::refusal::Refusal;
 use crate::vocabulary::Verdict;
 use crate::{Archive, Kitchen, Op, devices, journal, leadership, menu, orders, work};

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{
     Action, Content, Device, DeviceId, Incident, Kitchen, Millis, Op, Place, Question, devices, schedule, work,
 };

@@ -31,7 +31,7 @@ pub use clearance::Clearance;
 pub use reminders::Urgency;
 
 use crate::state::meta::keeps_in_meta;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 
 pub(crate) use audit_sections::AuditLog;
 use incident::{Incident, Question};

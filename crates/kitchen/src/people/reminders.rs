@@ -1,7 +1,7 @@
 //! Makes a question louder the longer it stays unanswered, and finally tells the backend.
 
-use crate::feed::News;
-use crate::table::{Table, owns_rows};
+use crate::backend::feed::News;
+use crate::state::table::{Table, owns_rows};
 use crate::{DeviceId, Incident, Kitchen, Millis, Question, schedule};
 
 /// Time after which staff are reminded of a question.

@@ -4,7 +4,7 @@
 
 use std::borrow::Cow;
 
-use crate::device::LaneState;
+use crate::devices::device::LaneState;
 use crate::work::Purpose;
 use crate::{AttemptId, Conveyor, Device, Job, Kitchen, Lane, Millis, Pizza, Place, Recipe};
 

@@ -3,7 +3,7 @@
 use super::robot::Robot;
 use super::{conveyor, reservations};
 use crate::ids::{DeviceId, Millis, PizzaId};
-use crate::pizza::{Exit, Pizza, PizzaState};
+use crate::orders::pizza::{Exit, Pizza, PizzaState};
 use crate::{Action, Device, Kitchen, devices};
 
 /// Reassigns exits whose robot is no longer available. If no replacement is found, a pizza that has not been loaded yet stays out of

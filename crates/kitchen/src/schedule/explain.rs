@@ -1,10 +1,10 @@
 //! Explains what a device or a pizza is waiting for. The explanations are based on the state and on the same plan that the
 //! scheduler uses.
 
+use crate::devices::paths::Gap;
 use crate::ids::{DeviceId, Millis};
-use crate::order::Waiting;
-use crate::paths::Gap;
-use crate::pizza::{Pizza, PizzaState, Place};
+use crate::orders::order::Waiting;
+use crate::orders::pizza::{Pizza, PizzaState, Place};
 use crate::{Action, Attempt, AttemptState, Device, Kitchen, PizzaId, backend, devices, menu, status};
 
 use super::access::{self, Side};

@@ -1,7 +1,7 @@
 //! Estimates how long a new order would take. Computing a quote does not change the state.
 
+use super::limit::steady_rate;
 use super::{limit, outlook};
-use crate::limit::steady_rate;
 use crate::{Item, Kitchen, Millis, Recipe};
 
 /// Expected time from now until an order is ready.

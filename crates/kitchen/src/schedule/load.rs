@@ -3,12 +3,12 @@
 
 use super::access::{self, Side};
 use super::{conveyor, exits, off_limits, unload};
-use crate::attempt::AttemptState;
 use crate::ids::{Millis, PizzaId};
-use crate::outbox::{After, Params};
-use crate::pizza::{Custody, DiscardReason, Exit, Input, Pizza, PizzaState, Place};
+use crate::orders::pizza::{Custody, DiscardReason, Exit, Input, Pizza, PizzaState, Place};
 use crate::recipe::Recipe;
 use crate::report::Job;
+use crate::work::attempt::AttemptState;
+use crate::work::outbox::{After, Params};
 use crate::{Action, Kitchen, devices, orders, work};
 
 /// A pizza that can go into an oven now, with its reservations.

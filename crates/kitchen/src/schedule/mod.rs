@@ -52,11 +52,11 @@ pub(crate) use timed_unload::schedule_timed_unloads;
 pub(crate) use unload::{find_free_gripper, finish_unloaded, unload_baked};
 
 use super::ids::{Millis, PizzaId};
-use super::pizza::{Pizza, PizzaState, Place};
 use super::recipe::Recipe;
 use super::report::Content;
 use super::state::meta::keeps_in_meta;
 use super::{Device, Kitchen};
+use crate::orders::pizza::{Pizza, PizzaState, Place};
 
 /// Number of waiting pizzas that each run considers.
 pub(crate) const LOOK_AHEAD: usize = 64;
@@ -122,7 +122,7 @@ fn in_state(kitchen: &Kitchen, state: PizzaState) -> Vec<Pizza> {
 
 /// Returns true if the lane holds this pizza, no attempt is using the lane, and the device is allowed to keep working.
 fn lane_is_ready(kitchen: &Kitchen, place: &Place, pizza: PizzaId) -> bool {
-    let is_idle = |l: &super::device::LaneState| {
+    let is_idle = |l: &crate::devices::device::LaneState| {
         l.content == Some(Content::Pizza(pizza)) && l.busy.is_empty() && l.blocked.is_none()
     };
     let may = |d: &Device| d.may_continue(kitchen.epoch()) && !is_paused(kitchen, d);

@@ -2,10 +2,10 @@
 //!
 //! A transfer that has started is completed, so that the arm does not stop inside a hot oven. Only a lock ends it (`people::locks`).
 
-use crate::attempt::Attempt;
-use crate::device::Standing;
-use crate::pizza::Place;
+use crate::devices::device::Standing;
+use crate::orders::pizza::Place;
 use crate::report::AttemptId;
+use crate::work::attempt::Attempt;
 use crate::{DeviceId, Kitchen, work};
 
 /// Returns true if no robot may reach into this place.

@@ -2,11 +2,11 @@
 
 use super::{LOOK_AHEAD, conveyor};
 use crate::ids::{DeviceId, Millis, PizzaId};
-use crate::order::OrderStatus;
-use crate::outbox::Params;
-use crate::pizza::{Custody, Input, Pizza, Place};
+use crate::orders::order::OrderStatus;
+use crate::orders::pizza::{Custody, Input, Pizza, Place};
 use crate::recipe::Recipe;
 use crate::report::Job;
+use crate::work::outbox::Params;
 use crate::{Action, Device, Kitchen, backend, devices, menu, orders, work};
 
 /// Returns the queued pizzas that are allowed to start, most urgent first.

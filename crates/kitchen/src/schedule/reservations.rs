@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::exits;
 use super::robot::{Robot, Span, margin};
-use crate::learned::Pace;
+use crate::devices::learned::Pace;
 use crate::{Action, Device, DeviceId, Kitchen, Pizza, PizzaState, devices, work};
 
 /// Returns the timetable of each robot that may take exits.

@@ -3,8 +3,8 @@
 //! The timetable takes the observed variation in timing into account: each reservation is padded at both ends, in case the pizza is early
 //! or late.
 
+use crate::devices::learned::{Learned, Pace};
 use crate::ids::{DeviceId, Millis};
-use crate::learned::{Learned, Pace};
 
 use crate::recipe::{Gate, Recipe};
 

@@ -4,10 +4,10 @@
 use super::access::{self, Side};
 use super::{off_limits, outlook, unload};
 use crate::ids::DeviceId;
-use crate::outbox::Params;
-use crate::pizza::{Pizza, Place};
+use crate::orders::pizza::{Pizza, Place};
 use crate::recipe::Recipe;
 use crate::report::Job;
+use crate::work::outbox::Params;
 use crate::{Action, Device, Kitchen, devices, work};
 
 /// Shelves a pizza if that frees its robot to save another pizza from burning. Returns false if the pizza should be finished instead.

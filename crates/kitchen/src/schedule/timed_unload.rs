@@ -6,12 +6,12 @@
 //! it earlier would not help, because a robot only starts tasks within `orphan_ms` of its last lease.
 
 use super::{access, exits, off_limits, unload};
-use crate::attempt::{Attempt, AttemptState};
 use crate::ids::{Millis, PizzaId};
-use crate::outbox::After;
-use crate::pizza::{Pizza, PizzaState, Place};
+use crate::orders::pizza::{Pizza, PizzaState, Place};
 use crate::recipe::Recipe;
 use crate::report::Job;
+use crate::work::attempt::{Attempt, AttemptState};
+use crate::work::outbox::After;
 use crate::{Action, Device, DeviceKind, Kitchen, work};
 
 /// Tolerance for an oven to be considered punctual: the maximum deviation from the recipe's baking time, in thousandths of that time.

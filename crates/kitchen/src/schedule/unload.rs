@@ -3,11 +3,11 @@
 use super::access::{self, Side};
 use super::{conveyor, exits, off_limits, shelve};
 use crate::ids::{DeviceId, Millis};
-use crate::outbox::Params;
-use crate::pizza::{Input, Pizza, PizzaState, Place};
+use crate::orders::pizza::{Input, Pizza, PizzaState, Place};
 use crate::recipe::Recipe;
 use crate::report::{AttemptId, Job, TaskId};
 use crate::work::Start;
+use crate::work::outbox::Params;
 use crate::{Action, Device, Kitchen, devices, orders, work};
 
 /// Finishes the pizzas that after-oven robots are holding, except for pizzas that are waiting for a verdict. If finishing a pizza would

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::limit::{Bottleneck, SteadyRate};
 use crate::devices::belt::measure_entry_pause;
-use crate::paths::{Crew, Paths};
+use crate::devices::paths::{Crew, Paths};
 use crate::{Action, Device, DeviceId, Millis, Recipe};
 
 /// Devices, each with the number of pizzas on which it can work at once.

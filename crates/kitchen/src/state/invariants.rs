@@ -3,11 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::access::{TOKENS_MAX, is_display_name};
-use crate::attempt::AttemptState;
-use crate::pizza::{Custody, PizzaState, Place};
+use crate::orders::pizza::{Custody, PizzaState, Place};
+use crate::people::access::{TOKENS_MAX, is_display_name};
 use crate::report::{Job, TaskId};
 use crate::work::Purpose;
+use crate::work::attempt::AttemptState;
 use crate::{Kitchen, PizzaId, devices, schedule, work};
 
 /// An invariant. The error describes the violation.
@@ -59,7 +59,7 @@ impl ClosedOrders {
     /// Counts a key of the archive.
     pub fn count(&mut self, key: &[u8]) {
         self.rows += u64::from(key.starts_with(b"o/"));
-        self.numbers += u64::from(crate::order::number_of(key).is_some());
+        self.numbers += u64::from(crate::orders::order::number_of(key).is_some());
     }
 
     /// Returns an error if the archive lacks an order that the kitchen has closed.
@@ -82,7 +82,7 @@ impl ClosedOrders {
 }
 
 /// Checks that an archive in memory has every closed order.
-pub fn check_archive(kitchen: &Kitchen, archive: &crate::rows::InMemory) -> Result<(), String> {
+pub fn check_archive(kitchen: &Kitchen, archive: &super::rows::InMemory) -> Result<(), String> {
     let mut closed = ClosedOrders::default();
     archive.keys().for_each(|key| closed.count(key));
     closed.check(kitchen)

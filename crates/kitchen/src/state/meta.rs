@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    BackendStanding, InCharge, KitchenStatus, Millis, Rules, audit, cluster, devices, food_safety, is_zero, schedule,
-};
+use crate::leadership::cluster;
+use crate::orders::food_safety;
+use crate::people::audit;
+use crate::{BackendStanding, InCharge, KitchenStatus, Millis, Rules, devices, is_zero, schedule};
 
 /// The values of all parts that are not in a table. Every entry rewrites this row, so it must stay small.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,10 +2,10 @@
 
 use crate::dish::Amounts;
 use crate::ids::IngredientId;
-use crate::limit::{Belt, Line, SteadyRate, Workload};
 use crate::menu::{Outlook, SoldOutCause, Unavailable};
 use crate::schedule::explain::Explanation;
 use crate::schedule::forecast::Quote;
+use crate::schedule::limit::{Belt, Line, SteadyRate, Workload};
 use crate::{DeviceId, Item, Kitchen, Millis, OrderId, PizzaId, Recipe, RecipeId, Refusal, Rival};
 use crate::{backend, devices, leadership, menu, orders, people, schedule, work};
 

@@ -6,7 +6,7 @@
 //! made from the beginning. The pizzas left in grippers and ovens no longer belong to an order, and are thrown away (`clearing`).
 //! No arm moves until each is known to be out of the way (`positions`).
 
-use crate::rows::BadRow;
+use super::rows::BadRow;
 use crate::{Epoch, Kitchen, enrolment, menu, orders, work};
 
 impl Kitchen {
@@ -21,7 +21,7 @@ impl Kitchen {
         enrolment::forget_machines(&mut self);
         orders::restart_orders(&mut self);
         orders::doubts::doubt_restored_orders(&mut self);
-        orders::allergies::review_allergies(&mut self, &crate::rows::InMemory::new());
+        orders::allergies::review_allergies(&mut self, &super::rows::InMemory::new());
         menu::review_stock(&mut self);
         menu::ask_about_restored_menu(&mut self);
         // Round-trip the state through its rows to rebuild all derived data.

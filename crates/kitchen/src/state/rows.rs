@@ -11,8 +11,8 @@ use std::ops::Bound;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use super::table::Stored;
 use crate::state::meta::KeptInMeta;
-use crate::table::Stored;
 use crate::{Kitchen, Meta, Rules, orders};
 
 /// Version of the encoding.

@@ -2,9 +2,9 @@
 
 use std::sync::LazyLock;
 
+use super::table::{Table, owns_rows};
 use crate::recipe::NMinusOne;
 use crate::state::meta::keeps_in_meta;
-use crate::table::{Table, owns_rows};
 use crate::{Millis, Reply, Settings};
 
 /// The settings, and the limits that go with them. The row exists once the kitchen has been configured.

@@ -127,16 +127,16 @@ pub(crate) trait Stored {
 macro_rules! owns_rows {
     ($part:ident, $key:ty, $row:ty) => {
         impl std::ops::Deref for $part {
-            type Target = $crate::table::Table<$key, $row>;
+            type Target = $crate::state::table::Table<$key, $row>;
             fn deref(&self) -> &Self::Target {
                 &self.rows
             }
         }
 
-        impl $crate::table::Stored for $part {
+        impl $crate::state::table::Stored for $part {
             type Key = $key;
             type Row = $row;
-            fn stored(&mut self) -> &mut $crate::table::Table<$key, $row> {
+            fn stored(&mut self) -> &mut $crate::state::table::Table<$key, $row> {
                 &mut self.rows
             }
         }

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::cluster::Cluster;
-use crate::feed::Outcome as FeedOutcome;
-use crate::learned::{Learned, Pace};
+use crate::backend::feed::Outcome as FeedOutcome;
+use crate::devices::learned::{Learned, Pace};
+use crate::leadership::cluster::Cluster;
 use crate::menu::{Article, Mark};
 use crate::webhooks::Webhooks;
 use crate::{

@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::ids::{DeviceId, Epoch, InstructionId, Millis};
-use crate::pizza::Place;
+use crate::orders::pizza::Place;
 use crate::report::AttemptId;
 
 /// Last known state of an attempt.

@@ -4,9 +4,9 @@
 //! report from an oven is always trusted. Discarding a good pizza only costs a few minutes, whereas keeping a burnt one could mean serving
 //! it to a customer.
 
-use crate::attempt::{Attempt, Times};
+use super::attempt::{Attempt, Times};
 use crate::ids::{DeviceId, Millis, PizzaId};
-use crate::pizza::{DiscardReason, Pizza, PizzaState};
+use crate::orders::pizza::{DiscardReason, Pizza, PizzaState};
 use crate::report::{AttemptId, Job, TaskReport};
 use crate::{Kitchen, devices, orders};
 

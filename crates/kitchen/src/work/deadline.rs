@@ -1,13 +1,13 @@
 //! Handles deadlines, which are part of the replicated state. When a deadline passes, the leader proposes `DeadlinesDue`, and `apply`
 //! determines which deadline has passed.
 
+use super::attempt::AttemptState;
 use super::stopped::stranded_food;
 use super::{Attempts, burning, disputes, doubt, gates, outcome, steps};
-use crate::attempt::AttemptState;
 use crate::command::{Life, Reply};
 use crate::ids::{DeviceId, Millis, PizzaId};
 use crate::message::{Denial, DeviceReason};
-use crate::pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
+use crate::orders::pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
 use crate::report::{AttemptId, Job};
 use crate::{Attempt, Device, Kitchen, devices, orders, people};
 
@@ -228,7 +228,7 @@ fn transfer_due(kitchen: &mut Kitchen, id: PizzaId) {
 }
 
 fn expire_instruction(kitchen: &mut Kitchen, id: crate::InstructionId) {
-    use crate::device::Recovery;
+    use crate::devices::device::Recovery;
     let Some(instruction) = kitchen.outbox.remove(&id) else { return };
     let device = instruction.device;
     if kitchen.devices.get(&device).is_some_and(|d| d.recovery == Recovery::SelfTest(id)) {

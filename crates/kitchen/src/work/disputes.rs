@@ -5,13 +5,13 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::attempt::{Attempt, Outcome};
+use super::outbox::Op;
 use super::{opening, removals};
-use crate::attempt::{Attempt, Outcome};
 use crate::ids::{DeviceId, Lane, Millis, PizzaId};
-use crate::incident::Question;
 use crate::message::Ending;
-use crate::outbox::Op;
-use crate::pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
+use crate::orders::pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
+use crate::people::incident::Question;
 use crate::report::{Content, Job};
 use crate::{Action, Kitchen, Life, devices, orders, people};
 

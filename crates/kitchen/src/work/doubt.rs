@@ -10,10 +10,10 @@
 
 use std::collections::BTreeMap;
 
+use super::attempt::{Attempt, AttemptState, Outcome};
 use super::outcome;
-use crate::attempt::{Attempt, AttemptState, Outcome};
 use crate::ids::{DeviceId, InstructionId, Millis};
-use crate::pizza::{DiscardReason, PizzaState};
+use crate::orders::pizza::{DiscardReason, PizzaState};
 use crate::report::{AttemptId, Job};
 use crate::work::Purpose;
 use crate::{Event, Kitchen, Pizza, orders};

@@ -1,14 +1,14 @@
 //! Runs camera inspections. After a step, the pizza waits at a gate for a camera's verdict. If no verdict arrives, the recipe determines
 //! whether a person decides or the pizza continues unverified.
 
+use super::outbox::Params;
 use super::{opening, outcome};
-use crate::device::Device;
+use crate::devices::device::Device;
 use crate::event::Event;
 use crate::ids::PizzaId;
-use crate::incident::Question;
 use crate::message::{DeviceFault, Ending};
-use crate::outbox::Params;
-use crate::pizza::{DiscardReason, Input, Judgement, Pizza, PizzaState, Place};
+use crate::orders::pizza::{DiscardReason, Input, Judgement, Pizza, PizzaState, Place};
+use crate::people::incident::Question;
 use crate::recipe::{Gate, Recipe};
 use crate::report::{AttemptId, Job, TaskId, TaskReport, TaskState};
 use crate::vocabulary::Verdict;

@@ -3,7 +3,7 @@
 //! A device's watchdog keeps running during a hold, so a long hold makes the task time out. The pizza is remade, but no failure is recorded
 //! for the device. Since rules version 8, a hold excuses only the time that it lasted.
 
-use crate::attempt::{Attempt, HeldTime, Outcome};
+use super::attempt::{Attempt, HeldTime, Outcome};
 use crate::{Kitchen, Millis, devices};
 
 /// Failure code for a timeout that was caused by a hold. It is recorded instead of the `WATCHDOG` code that the device reported.

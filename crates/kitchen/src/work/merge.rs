@@ -1,11 +1,11 @@
 //! Merges the task states and instruction results from a device report into the kitchen's state.
 
+use super::attempt::{Attempt, AttemptState, Outcome};
+use super::outbox::Op;
 use super::{burning, disputes, gates, opening, outcome};
-use crate::attempt::{Attempt, AttemptState, Outcome};
 use crate::ids::{DeviceId, InstructionId};
 use crate::message::{DeviceFault, DeviceReason};
-use crate::outbox::Op;
-use crate::pizza::Place;
+use crate::orders::pizza::Place;
 use crate::report::{AttemptId, CommandResult, Report, TaskReport, TaskState};
 use crate::work::Purpose;
 use crate::{Kitchen, Question, devices, journal, people};

@@ -59,7 +59,7 @@ pub(crate) use stopped::positions::{doubt_all_positions, doubt_newcomer, record_
 
 use crate::report::{AttemptId, Job, TaskId};
 use crate::state::meta::keeps_in_meta;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{DeviceId, InstructionId, PizzaId};
 
 pub use danger::UnattendedOven;

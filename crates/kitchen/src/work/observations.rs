@@ -6,9 +6,10 @@ use serde::{Deserialize, Serialize};
 
 use super::gates;
 use crate::message::Denial;
-use crate::pizza::Judgement;
+use crate::orders::order;
+use crate::orders::pizza::Judgement;
 use crate::{Action, Archive, DeviceId, Job, Kitchen, Millis, OrderStatus, Pizza, PizzaId, PizzaState, Question};
-use crate::{Refusal, Reply, Standing, Verdict, order, people};
+use crate::{Refusal, Reply, Standing, Verdict, people};
 
 /// A camera's verdict on a pizza, given without an instruction.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

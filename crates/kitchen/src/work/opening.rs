@@ -1,10 +1,10 @@
 //! Opens attempts: assigns their numbers, occupies their lanes, and puts their instructions into the outbox.
 
-use crate::attempt::{Attempt, AttemptState};
+use super::attempt::{Attempt, AttemptState};
+use super::outbox::{After, Instruction, Op, Params, Task};
 use crate::event::Event;
 use crate::ids::{DeviceId, InstructionId, Millis, PizzaId};
-use crate::outbox::{After, Instruction, Op, Params, Task};
-use crate::pizza::Place;
+use crate::orders::pizza::Place;
 use crate::report::{AttemptId, Job, TaskId};
 use crate::work::Purpose;
 use crate::{Action, Kitchen, devices, menu};

@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::ids::{DeviceId, InstructionId, Lane, Millis};
-use crate::pizza::Place;
+use crate::orders::pizza::Place;
 use crate::report::AttemptId;
 use crate::vocabulary::Action;
 

@@ -1,13 +1,13 @@
 //! Updates lanes, devices and pizzas when an attempt starts or ends.
 
+use super::attempt::{Attempt, AttemptState, Outcome};
+use super::outbox::Op;
 use super::stopped::{homing, obstructions};
 use super::{disputes, opening, picks, shelves, steps};
-use crate::attempt::{Attempt, AttemptState, Outcome};
 use crate::event::Event;
-use crate::incident::Question;
 use crate::message::{DeviceFault, Ending};
-use crate::outbox::Op;
-use crate::pizza::{Input, OVERTAKEN, PastAttempt, Pizza, PizzaState};
+use crate::orders::pizza::{Input, OVERTAKEN, PastAttempt, Pizza, PizzaState};
+use crate::people::incident::Question;
 use crate::report::{AttemptId, Job};
 use crate::{Kitchen, Life, devices, orders, people};
 

@@ -4,9 +4,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::device::Recovery;
+use crate::devices::device::Recovery;
 use crate::message::Ending;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::work::Purpose;
 use crate::{
     Action, Condition, Device, Job, Kitchen, Life, Millis, Mode, Pizza, PizzaId, Place, Question, Standing, devices,

@@ -4,7 +4,7 @@
 //! reported the slot empty before the pizza could burn. Staff are told to throw any other pizza away.
 
 use super::{danger, gates};
-use crate::pizza::{Input, Judgement};
+use crate::orders::pizza::{Input, Judgement};
 use crate::recipe::Gate;
 use crate::report::Content;
 use crate::vocabulary::Verdict;

@@ -5,11 +5,11 @@
 //! reports. If a robot is lost or a pizza is discarded, a person is asked to clear the affected slot. The slot is not used until it has
 //! been cleared.
 
+use super::attempt::{Attempt, Outcome};
 use super::stopped::homing::postpone_clearing;
-use crate::attempt::{Attempt, Outcome};
 use crate::ids::PizzaId;
-use crate::incident::Question;
-use crate::pizza::{Custody, DiscardReason, Input, Pizza, Place};
+use crate::orders::pizza::{Custody, DiscardReason, Input, Pizza, Place};
+use crate::people::incident::Question;
 use crate::report::Job;
 use crate::schedule::access;
 use crate::{Kitchen, orders, people};

@@ -1,9 +1,9 @@
 //! Decides what happens to a pizza after each step: where it is now, and whether it continues or is remade.
 
+use super::attempt::{Attempt, Outcome};
 use super::{burning, gates, outcome, picks, shelves};
-use crate::attempt::{Attempt, Outcome};
 use crate::ids::PizzaId;
-use crate::pizza::{Custody, DiscardReason, Input, PizzaState, Place};
+use crate::orders::pizza::{Custody, DiscardReason, Input, PizzaState, Place};
 use crate::recipe::Gate;
 use crate::report::Job;
 use crate::vocabulary::Verdict;

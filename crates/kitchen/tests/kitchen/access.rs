@@ -1,7 +1,7 @@
 //! Tests adding, using and revoking access tokens. Administrators must not be able to lock themselves out.
 
-use brigade_kitchen::access::{LIFE_MS_MAX, TOKENS_MAX};
-use brigade_kitchen::rows::InMemory;
+use brigade_kitchen::people::access::{LIFE_MS_MAX, TOKENS_MAX};
+use brigade_kitchen::state::rows::InMemory;
 use brigade_kitchen::{Command, Entry, Event, Kitchen, NewToken, Refusal, Reply, Role, TokenHash, TokenId};
 
 use crate::line::Line;

@@ -52,7 +52,7 @@ fn restarted_arm_neither_discards_nor_tests_itself_before_answer() {
     let started = line.world.started.len();
     line.pass(300_000);
     assert_eq!((list_waiting(&line), line.world.started.len()), (vec!["b1".to_owned()], started));
-    assert_eq!(line.known("b1").recovery, brigade_kitchen::device::Recovery::Clearing);
+    assert_eq!(line.known("b1").recovery, brigade_kitchen::devices::device::Recovery::Clearing);
     assert!(is_heat_cut(&line));
     line.give_all_clear();
     cook(&mut line, "o1");

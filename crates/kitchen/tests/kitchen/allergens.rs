@@ -88,7 +88,7 @@ fn audit_log_records_who_removed_allergen() {
     entry["asked"] = json!({ "actor": "bob", "role": "admin", "change": "1 saved" });
     entry["command"] = json!(Command::PutRecipe { recipe: name_removals(&line, declare("satay", &[], &["soy"])) });
     let applied =
-        kitchen.apply(kitchen.index() + 1, &from_value(entry).unwrap(), &brigade_kitchen::rows::InMemory::new());
+        kitchen.apply(kitchen.index() + 1, &from_value(entry).unwrap(), &brigade_kitchen::state::rows::InMemory::new());
     let records = applied.archive.iter().filter_map(|row| AuditRecord::read(row.value.as_ref()?).ok());
     let last = records.map(|record| [record.asked.actor, record.action, record.object, record.detail]).next_back();
     assert_eq!(last.unwrap(), ["bob", "remove_allergen", "menu/allergens/peanuts", "satay"]);

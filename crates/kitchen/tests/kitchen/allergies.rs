@@ -1,6 +1,6 @@
 //! Tests that an order never leaves against its guest's allergy without a decision, and that added allergens reach waiting orders.
 
-use brigade_kitchen::feed::News;
+use brigade_kitchen::backend::feed::News;
 use brigade_kitchen::{AuditRecord, Command, Decision, OrderStatus, Question, Recipe, Refusal, Reply, Role, Rules};
 use serde_json::{Value, from_value, json};
 

@@ -1,7 +1,7 @@
 //! Tests that a flood of requests of one kind does not evict audit records of other kinds.
 
-use brigade_kitchen::audit::{RECORDS_MAX, Section, number_of};
-use brigade_kitchen::rows::{encode, meta_key};
+use brigade_kitchen::people::audit::{RECORDS_MAX, Section, number_of};
+use brigade_kitchen::state::rows::{encode, meta_key};
 use brigade_kitchen::{Act, AuditContext, Command, Entry, Epoch, Gate, Kitchen, Meta, NewOrder, Rules};
 
 use crate::line::{Replica, quick};

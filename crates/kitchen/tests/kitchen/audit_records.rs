@@ -1,15 +1,15 @@
 //! The audit record that one log entry leaves.
 
-use brigade_kitchen::audit::number_of;
 use brigade_kitchen::command::Act;
-use brigade_kitchen::rows::InMemory;
+use brigade_kitchen::people::audit::number_of;
+use brigade_kitchen::state::rows::InMemory;
 use brigade_kitchen::{AuditContext, AuditOutcome, AuditRecord, Command, Entry, Kitchen};
 
 #[test]
 fn entry_without_api_request_is_not_audited() {
     let entry = Entry { at: 5, wall: 9, epoch: None, asked: None, command: Command::Drain { draining: true } };
     let rows = Kitchen::default().apply(7, &entry, &InMemory::new()).archive;
-    assert!(rows.iter().all(|row| brigade_kitchen::audit::number_of(&row.key).is_none()));
+    assert!(rows.iter().all(|row| brigade_kitchen::people::audit::number_of(&row.key).is_none()));
 }
 
 #[test]

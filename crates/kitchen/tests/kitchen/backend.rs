@@ -1,7 +1,7 @@
 //! Tests orders assigned by the backend. An order may start only while the assignment lease is valid, and only after the backend has
 //! acknowledged its STARTING status. No order may be made twice.
 
-use brigade_kitchen::feed::News;
+use brigade_kitchen::backend::feed::News;
 use brigade_kitchen::{BackendAnswer, Command, OrderStatus, PizzaState as S, Reply};
 
 use crate::line::Line;
@@ -131,7 +131,7 @@ fn returned_order_can_be_assigned_again() {
     assert!(matches!(line.assign("o1", &["plain"], 2), Reply::Placed { created: true, .. }));
     line.until("it is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
     line.assert_sound();
-    line.main.archive.remove(&brigade_kitchen::order::archive_key(&"o1".parse().unwrap()));
+    line.main.archive.remove(&brigade_kitchen::orders::order::archive_key(&"o1".parse().unwrap()));
     assert!(line.wrong().unwrap().contains("does not match"), "a backup without the order is refused");
 }
 

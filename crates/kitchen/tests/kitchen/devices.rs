@@ -24,7 +24,9 @@ fn repeated_failures_lengthen_quarantine_and_escalate_once() {
     assert_eq!(escalations(&line), 1);
     assert!(line.kitchen().feed().any(|o| format!("{:?}", o.news).contains("Escalation")));
     let first = line.known("b1").quarantine.and_then(|q| q.until).expect("the quarantine is temporary") - line.now;
-    line.until("b1 has passed its self-test", |l| l.known("b1").recovery == brigade_kitchen::device::Recovery::Trial);
+    line.until("b1 has passed its self-test", |l| {
+        l.known("b1").recovery == brigade_kitchen::devices::device::Recovery::Trial
+    });
     line.device("b1").faults.fail = 1;
     line.until("b1 is in quarantine again", |l| l.known("b1").quarantine.is_some());
     let second = line.known("b1").quarantine.and_then(|q| q.until).expect("the quarantine is temporary") - line.now;

@@ -2,8 +2,9 @@
 
 use brigade_kitchen::orders::doubts::{Confirmation, Doubt};
 use brigade_kitchen::recipe::HOLDING_MS;
+use brigade_kitchen::state::rows;
 use brigade_kitchen::{
-    Command, Decision, DeviceKind, Edit, Item, NewOrder, OrderChange, OrderStatus, Question, Reply, Rules, rows,
+    Command, Decision, DeviceKind, Edit, Item, NewOrder, OrderChange, OrderStatus, Question, Reply, Rules,
 };
 use serde_json::json;
 

@@ -1,7 +1,7 @@
 //! Invitations, and the access that they grant.
 
 use brigade_kitchen::enrolment::{EnrolmentRefusal, INVITATIONS_MAX};
-use brigade_kitchen::rows::InMemory;
+use brigade_kitchen::state::rows::InMemory;
 use brigade_kitchen::{Command, Entry, Kitchen, Refusal, Reply, Role};
 use serde_json::{Value, json};
 

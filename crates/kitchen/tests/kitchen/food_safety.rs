@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use brigade_kitchen::food_safety::{COLUMNS, GENESIS, KeptRecord, archive_key, text};
-use brigade_kitchen::{Decision, Directive, Kitchen, OrderStatus, PizzaState as S, rows};
+use brigade_kitchen::orders::food_safety::{COLUMNS, GENESIS, KeptRecord, archive_key, text};
+use brigade_kitchen::state::rows;
+use brigade_kitchen::{Decision, Directive, Kitchen, OrderStatus, PizzaState as S};
 use sha2::{Digest, Sha256};
 
 use crate::line::Line;

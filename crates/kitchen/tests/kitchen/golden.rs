@@ -3,7 +3,7 @@
 //! `UPDATE_GOLDEN=1 cargo test --workspace --test kitchen golden` rewrites the file.
 
 use brigade_kitchen::PizzaState;
-use brigade_kitchen::pizza::{Input, advance};
+use brigade_kitchen::orders::pizza::{Input, advance};
 
 const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/golden/pizza_states.txt");
 

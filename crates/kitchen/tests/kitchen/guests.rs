@@ -1,6 +1,6 @@
 //! Tests that a guest's data leaves every row, and only once the guest no longer needs it.
 
-use brigade_kitchen::feed::News;
+use brigade_kitchen::backend::feed::News;
 use brigade_kitchen::{OrderStatus, Reply, Role};
 use serde_json::{Value, json};
 

@@ -1,7 +1,9 @@
 //! Tests pizzas that wait too long, and the remake or write-off of a pizza whose order is READY.
 
-use brigade_kitchen::food_safety::{self, COLUMNS, KeptRecord};
-use brigade_kitchen::{Command, Decision, Gate, OrderStatus, Question, Recipe, Reply, rows};
+use brigade_kitchen::orders::food_safety;
+use brigade_kitchen::orders::food_safety::{COLUMNS, KeptRecord};
+use brigade_kitchen::state::rows;
+use brigade_kitchen::{Command, Decision, Gate, OrderStatus, Question, Recipe, Reply};
 
 use crate::line::{Line, quick};
 

@@ -1,7 +1,7 @@
 //! Tests that holds survive emergency stops, reboots and restores. See tests/light/http/holds.rs for tests in which one person tries to change
 //! another person's hold.
 
-use brigade_kitchen::holds::HOLDS_MAX;
+use brigade_kitchen::people::holds::HOLDS_MAX;
 use brigade_kitchen::{Command, Directive, HoldTarget, PizzaState, Refusal, Reply, Rules};
 
 use crate::line::Line;

@@ -4,13 +4,14 @@
 
 use std::collections::BTreeMap;
 
-use brigade_kitchen::feed::News;
+use brigade_kitchen::backend::feed::News;
 use brigade_kitchen::recipe::{Gates, Recipe, Settings};
-use brigade_kitchen::rows::InMemory;
+use brigade_kitchen::state::rows::InMemory;
+use brigade_kitchen::state::{invariants, rows};
 use brigade_kitchen::{
     Applied, ArchivedOrder, AssignedOrder, AuditContext, BackendAnswer, Command, DeviceId, DeviceKind, Directive,
     Entry, Epoch, Event, Facts, Gate, Incident, InstructionId, Kitchen, Millis, NewOrder, OrderId, OrderStatus,
-    PizzaState, Reply, Rules, invariants, rows,
+    PizzaState, Reply, Rules,
 };
 
 use crate::model::ModelDevice;
@@ -396,7 +397,7 @@ impl Line {
 
     /// Returns an archived order.
     pub fn archived(&self, id: &OrderId) -> Option<ArchivedOrder> {
-        let bytes = self.main.archive.get(&brigade_kitchen::order::archive_key(id))?;
+        let bytes = self.main.archive.get(&brigade_kitchen::orders::order::archive_key(id))?;
         Some(rows::decode(bytes).expect("the archive can be read"))
     }
 

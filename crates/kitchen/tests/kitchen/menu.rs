@@ -195,7 +195,7 @@ fn restore_keeps_pizza_options_and_reopens_stock_incident() {
     count_cheese(&mut line, 0);
     let restored = line.kitchen().clone().restored(2, 1_000_000).unwrap();
     let refills = restored.incidents().filter(|i| matches!(i.question, brigade_kitchen::Question::Refill(_)));
-    assert_eq!((brigade_kitchen::invariants::check(&restored), refills.count()), (Ok(()), 1));
+    assert_eq!((brigade_kitchen::state::invariants::check(&restored), refills.count()), (Ok(()), 1));
 }
 
 #[test]

@@ -1,9 +1,8 @@
 //! Tests the entries that an earlier release has stored but not applied. `tests/system/releases` tests the migration of rows.
 
 use brigade_kitchen::recipe::Gate;
-use brigade_kitchen::{
-    Command, Decision, DeviceKind, Entry, Kitchen, OrderStatus, Question, Recipe, Reply, Rules, rows,
-};
+use brigade_kitchen::state::rows;
+use brigade_kitchen::{Command, Decision, DeviceKind, Entry, Kitchen, OrderStatus, Question, Recipe, Reply, Rules};
 use serde_json::{Value, json};
 
 use crate::line::{Line, quick};

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use brigade_kitchen::device::actions_of;
+use brigade_kitchen::devices::device::actions_of;
 use brigade_kitchen::{
     Action, ActionFact, After, Ages, AttemptId, CommandResult, Condition, Content, DeviceId, DeviceKind, Epoch, Facts,
     Instruction, InstructionId, Lane, Millis, Mode, Op, PizzaId, Place, Report, Task, TaskReport, TaskState,

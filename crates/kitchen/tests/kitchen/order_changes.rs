@@ -1,6 +1,6 @@
 //! Tests changing an order's items, cancelling a single pizza, and undoing the hand-out of an order.
 
-use brigade_kitchen::feed::News;
+use brigade_kitchen::backend::feed::News;
 use brigade_kitchen::orders::changes::UNDO_MS;
 use brigade_kitchen::{Command, OrderChange, OrderStatus, PizzaState, Question, Refusal, Reply};
 

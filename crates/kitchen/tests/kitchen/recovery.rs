@@ -1,8 +1,7 @@
 //! Tests that the kitchen returns to cooking without a person, and asks for one only when robots can't go on.
 
-use brigade_kitchen::{
-    Command, Decision, Directive, Job, Kitchen, Mode, OrderStatus, PizzaState, Question, TaskState, invariants,
-};
+use brigade_kitchen::state::invariants;
+use brigade_kitchen::{Command, Decision, Directive, Job, Kitchen, Mode, OrderStatus, PizzaState, Question, TaskState};
 
 use crate::line::Line;
 use crate::stopped_robots::{await_job, end_running_task, report_clear};

@@ -1,6 +1,7 @@
 //! Tests that the harness detects diverging replicas, and that a takeover rewrites unchanged pizzas, as earlier releases do.
 
-use brigade_kitchen::{Command, Entry, PizzaState, rows};
+use brigade_kitchen::state::rows;
+use brigade_kitchen::{Command, Entry, PizzaState};
 
 use crate::line::Line;
 

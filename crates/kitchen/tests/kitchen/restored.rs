@@ -1,6 +1,7 @@
 //! Tests restoring a kitchen under a new incarnation number. Open orders must restart with new order numbers, and the invariants must hold.
 
-use brigade_kitchen::{Kitchen, OrderStatus, PizzaState, Question, invariants};
+use brigade_kitchen::state::invariants;
+use brigade_kitchen::{Kitchen, OrderStatus, PizzaState, Question};
 
 use crate::line::Line;
 

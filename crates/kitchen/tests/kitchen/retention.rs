@@ -1,8 +1,8 @@
 //! Tests archive retention. All replicas must delete the same rows, a few at a time, and only if the rules version supports retention.
 
-use brigade_kitchen::food_safety::{FORMAT, KeptRecord, archive_key as record_key, number_of};
+use brigade_kitchen::orders::food_safety::{FORMAT, KeptRecord, archive_key as record_key, number_of};
 use brigade_kitchen::recipe::KEPT_MIN;
-use brigade_kitchen::rows::InMemory;
+use brigade_kitchen::state::rows::InMemory;
 use brigade_kitchen::{Archive, Command, OrderStatus, Reply};
 
 use crate::line::Line;

@@ -2,10 +2,10 @@
 //! the contents of a slot are disputed. Also tests the limit on baking times.
 
 use brigade_kitchen::DeviceKind::{AfterOven, BeforeOven, Camera, Oven};
-use brigade_kitchen::disputes::Claim;
-use brigade_kitchen::food_safety::text::fields;
-use brigade_kitchen::food_safety::{COLUMNS, KeptRecord, archive_key};
+use brigade_kitchen::orders::food_safety::text::fields;
+use brigade_kitchen::orders::food_safety::{COLUMNS, KeptRecord, archive_key};
 use brigade_kitchen::recipe::Gate;
+use brigade_kitchen::work::disputes::Claim;
 use brigade_kitchen::{
     Action, Ages, Attempt, Command, Decision, Directive, DiscardReason, Mode, Op, OrderStatus, PizzaState as S,
     Question, Recipe, Refusal, Reply, Report, TaskState,

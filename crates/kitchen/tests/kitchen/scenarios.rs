@@ -534,10 +534,12 @@ fn late_oven_report_causes_no_spurious_discard() {
 fn rebooted_robot_is_cleared_and_self_tested_before_trial_task() {
     let mut line = at(S::Prepping, 1, 1, 1);
     line.reboot("b1", 500);
-    line.until("the robot may do a trial task", |l| l.known("b1").recovery == brigade_kitchen::device::Recovery::Trial);
+    line.until("the robot may do a trial task", |l| {
+        l.known("b1").recovery == brigade_kitchen::devices::device::Recovery::Trial
+    });
     assert!(line.world.lanes.values().all(|pizza| pizza.generation > 0), "the robot must discard its pizza first");
     let line = ends_ready(line);
-    assert_eq!(line.known("b1").recovery, brigade_kitchen::device::Recovery::Ready);
+    assert_eq!(line.known("b1").recovery, brigade_kitchen::devices::device::Recovery::Ready);
 }
 
 // 18

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use brigade_kitchen::food_safety::KeptRecord;
-use brigade_kitchen::rows::{self, InMemory};
-use brigade_kitchen::{
-    AuditRecord, DeviceKind, Entry, Kitchen, Reply, Role, Rules, audit, food_safety, order, render_text,
-};
+use brigade_kitchen::orders::food_safety::KeptRecord;
+use brigade_kitchen::orders::{food_safety, order};
+use brigade_kitchen::people::audit;
+use brigade_kitchen::state::rows;
+use brigade_kitchen::state::rows::InMemory;
+use brigade_kitchen::{AuditRecord, DeviceKind, Entry, Kitchen, Reply, Role, Rules, render_text};
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
 use crate::line::Line;

@@ -1,6 +1,6 @@
 //! Tests a kitchen whose robots need a person, while no person comes.
 
-use brigade_kitchen::feed::News;
+use brigade_kitchen::backend::feed::News;
 use brigade_kitchen::status::KitchenState;
 use brigade_kitchen::{Command, Job, PizzaId, PizzaState, Urgency};
 

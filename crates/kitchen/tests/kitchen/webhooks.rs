@@ -1,11 +1,13 @@
 //! Tests the replicated webhook queue: ordering, back-off and limits.
 
 use brigade_kitchen::recipe::built_in_menu;
-use brigade_kitchen::rows::{self, InMemory};
+use brigade_kitchen::state::invariants;
+use brigade_kitchen::state::rows;
+use brigade_kitchen::state::rows::InMemory;
 use brigade_kitchen::webhooks::{
     FAILURES_MAX, LOGGED_MAX, PENDING_MAX, Retry, Secret, SendResult, Webhook, WebhookChange,
 };
-use brigade_kitchen::{Command, Entry, Epoch, Kitchen, Millis, Reply, Rules, invariants};
+use brigade_kitchen::{Command, Entry, Epoch, Kitchen, Millis, Reply, Rules};
 use serde_json::json;
 
 /// A kitchen that has no devices and one webhook, named `w`.

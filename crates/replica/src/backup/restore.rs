@@ -15,7 +15,8 @@ use std::path::Path;
 use openraft::Membership;
 use rocksdb::WriteBatch;
 
-use brigade_kitchen::{Kitchen, Token, invariants};
+use brigade_kitchen::state::invariants;
+use brigade_kitchen::{Kitchen, Token};
 use brigade_net::clock::wall_ms;
 use brigade_net::files::{create_private_directory, sync_directory};
 

@@ -4,9 +4,12 @@ use std::fs::File;
 use std::io;
 use std::path::Path;
 
-use brigade_kitchen::food_safety::{self, Chain, KeptRecord, text};
-use brigade_kitchen::invariants::ClosedOrders;
-use brigade_kitchen::{Kitchen, Rules, audit, invariants, rows};
+use brigade_kitchen::orders::food_safety;
+use brigade_kitchen::orders::food_safety::{Chain, KeptRecord, text};
+use brigade_kitchen::people::audit;
+use brigade_kitchen::state::invariants::ClosedOrders;
+use brigade_kitchen::state::{invariants, rows};
+use brigade_kitchen::{Kitchen, Rules};
 
 use super::{Error, Summary};
 use crate::snapshot::file::{Part, SnapshotReader};

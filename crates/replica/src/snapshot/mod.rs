@@ -19,7 +19,8 @@ use openraft::alias::SnapshotOf;
 use rocksdb::{IteratorMode, ReadOptions, SnapshotWithThreadMode};
 use tokio::sync::oneshot;
 
-use brigade_kitchen::{Rules, rows};
+use brigade_kitchen::Rules;
+use brigade_kitchen::state::rows;
 
 use super::codec;
 use super::types::{SnapshotMeta, Types};

@@ -7,7 +7,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::thread::JoinHandle;
 
-use brigade_kitchen::{Rules, rows};
+use brigade_kitchen::Rules;
+use brigade_kitchen::state::rows;
 use brigade_net::files::sync_directory;
 
 use super::identity::{DatabaseContent, Identity, IdentityFile, VoteSeen};

@@ -4,8 +4,9 @@
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
+use brigade_kitchen::orders::order;
 use brigade_kitchen::recipe::built_in_menu;
-use brigade_kitchen::{Command, NewOrder, OrderId, Reply, order};
+use brigade_kitchen::{Command, NewOrder, OrderId, Reply};
 use brigade_replica::RaftNode;
 use brigade_replica::backup::{Error, Restored, of_directory, restore, verify};
 

@@ -5,9 +5,9 @@ use std::ops::Range;
 use brigade_kitchen::dish::Price;
 use brigade_kitchen::ids::OptionId;
 use brigade_kitchen::journal::Note;
-use brigade_kitchen::order::DiscardedPizza;
 use brigade_kitchen::orders::is_late;
-use brigade_kitchen::pizza::PastAttempt;
+use brigade_kitchen::orders::order::DiscardedPizza;
+use brigade_kitchen::orders::pizza::PastAttempt;
 use brigade_kitchen::{
     ArchivedOrder, DeviceId, DiscardReason, Item, Job, Millis, Order, OrderId, OrderStatus, PizzaId, PizzaState,
     RecipeId, render_text,

@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use brigade_kitchen::order::{archive_number_key, number_of};
+use brigade_kitchen::orders::order::{archive_number_key, number_of};
 use brigade_kitchen::orders::{read_scheduled_row, scheduled_key};
 use brigade_kitchen::{ArchivedOrder, Order, OrderId};
 use brigade_simulate::time_of_day::DAY_MS;

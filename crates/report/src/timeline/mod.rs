@@ -11,7 +11,7 @@ use std::ops::Range;
 use brigade_api::Message;
 use brigade_api::kitchen::timeline::OrderTimeline;
 use brigade_kitchen::journal::Note;
-use brigade_kitchen::order::archive_key;
+use brigade_kitchen::orders::order::archive_key;
 use brigade_kitchen::{
     ArchivedOrder, Attempt, Incident, Kitchen, Millis, Order, OrderId, OrderStatus, Pizza, render_text,
 };

@@ -4,8 +4,8 @@ use std::ops::Range;
 
 use brigade_api::Message;
 use brigade_kitchen::journal::Note;
-use brigade_kitchen::order::DiscardedPizza;
-use brigade_kitchen::pizza::{Judgement, OVERTAKEN, PastAttempt};
+use brigade_kitchen::orders::order::DiscardedPizza;
+use brigade_kitchen::orders::pizza::{Judgement, OVERTAKEN, PastAttempt};
 use brigade_kitchen::{Attempt, DeviceId, DiscardReason, Job, Pizza, PizzaId, PizzaState, Verdict};
 
 use super::decisions::Asked;

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use crate::LinePlan;
 use brigade_kitchen::Recipe;
-use brigade_kitchen::limit::Bottleneck;
+use brigade_kitchen::schedule::limit::Bottleneck;
 
 /// Maximum number of devices per stage. Matches the limit in `LinePlan::from_str`.
 const DEVICES_MAX: u32 = 200;

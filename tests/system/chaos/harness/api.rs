@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use brigade::tls::Dialer;
 use brigade_check_history::{Answer, Ask, Step};
+use brigade_net::tls::Dialer;
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 

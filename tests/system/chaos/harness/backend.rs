@@ -11,10 +11,10 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::post;
 use axum::{Json, Router};
-use brigade::protocol::exchange::{
+use brigade_check_history::Outcome;
+use brigade_protocol::exchange::{
     Assignment, EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest, News, Outcome as KitchenOutcome, Progress,
 };
-use brigade_check_history::Outcome;
 use tokio::runtime::Runtime;
 
 use super::book::Recorder;

@@ -2,7 +2,8 @@
 
 use std::process::Stdio;
 
-use brigade::device::line::{self, Line, LineHandle};
+use brigade_device_sim::line;
+use brigade_device_sim::line::{Line, LineHandle};
 use brigade_testkit::process::Process;
 use tokio_util::sync::CancellationToken;
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use brigade::clock::boottime_ms;
 use brigade_check_history::{Answer, Ask, BrokerEvent, Fault, Need};
+use brigade_net::clock::boottime_ms;
 use brigade_testkit::patience::poll;
 use rustix::process::Signal;
 

@@ -4,7 +4,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use brigade::mqtt::{Client, Event, Options, Publication, Qos};
+use brigade_mqtt::{Client, Event, Options, Publication, Qos};
 use serde_json::Value;
 use tokio::runtime::Runtime;
 use tokio::task::JoinHandle;

@@ -6,7 +6,7 @@
 use std::net::SocketAddr;
 use std::process::Command;
 
-use brigade::loopback::Claim;
+use brigade_net::loopback::Claim;
 
 use super::namespaces::Namespaces;
 use super::proxies::Proxies;

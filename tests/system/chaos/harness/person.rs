@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use brigade::mqtt::{Client, Event, Options, Publication, Qos};
 use brigade_check_history::{DeviceFact, History};
+use brigade_mqtt::{Client, Event, Options, Publication, Qos};
 use reqwest::Method;
 use serde_json::{Value, json};
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use brigade::config::BackendConfig;
-use brigade::kitchen::{Rules, Settings};
+use brigade_controller::config::BackendConfig;
+use brigade_kitchen::{Rules, Settings};
 use brigade_testkit::cluster::{Addresses, Cluster};
 
 use super::net::{Address, Net, Party, Wiring};

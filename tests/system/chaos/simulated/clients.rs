@@ -6,8 +6,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use brigade::clock::boottime_ms;
 use brigade_check_history::{Answer, Ask, History, calls};
+use brigade_net::clock::boottime_ms;
 use reqwest::Method;
 use serde_json::json;
 use tokio::runtime::Handle;

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Command;
 use std::sync::LazyLock;
 
-use brigade::config::RaftConfig;
+use brigade_controller::config::RaftConfig;
 use brigade_controller::enrolment::timers::choose_timers;
 use brigade_testkit::cluster::{Addresses, Member, Plan};
 use brigade_testkit::shim::Shim;

@@ -9,7 +9,7 @@ mod truth;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use brigade::tls::Dialer;
+use brigade_net::tls::Dialer;
 use brigade_testkit::patience::wait_within;
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, IteratorRandom};

@@ -2,11 +2,12 @@
 
 use anyhow::{Result, ensure};
 
-use brigade::simulate::arrivals::{Rate, at_once, at_rate};
-use brigade::simulate::{Plan, SteppedKitchen, record_log, run};
 use brigade_kitchen::recipe::built_in_menu;
-use brigade_kitchen::rows::{self, InMemory};
+use brigade_kitchen::state::rows;
+use brigade_kitchen::state::rows::InMemory;
 use brigade_kitchen::{Applied, Command, Entry, Event, Kitchen, NewOrder, Reply};
+use brigade_simulate::arrivals::{Rate, at_once, at_rate};
+use brigade_simulate::{Plan, SteppedKitchen, record_log, run};
 
 use super::count_inside;
 

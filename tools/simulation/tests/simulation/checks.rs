@@ -292,7 +292,7 @@ impl Simulation {
             }
         }
         if let Err(why) =
-            brigade_kitchen::invariants::check_archive(&self.nodes[node].kitchen, &self.nodes[node].archive)
+            brigade_kitchen::state::invariants::check_archive(&self.nodes[node].kitchen, &self.nodes[node].archive)
         {
             self.fail(why);
         }
@@ -305,7 +305,7 @@ impl Simulation {
         let placed = &self.orders[order];
         let id = &placed.new.id;
         let it = &self.nodes[node];
-        let archived = brigade_kitchen::order::archived_order(&it.archive, id);
+        let archived = brigade_kitchen::orders::order::archived_order(&it.archive, id);
         let Some(archived) = archived else {
             return match (placed.acknowledged, it.kitchen.order(id)) {
                 (_, Some(open)) => Err(format!("order {id} never ended: {:?}", open.status)),

@@ -8,7 +8,8 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::PathBuf;
 
 use brigade_device_sim::line::{Line, READY_MADE};
-use brigade_kitchen::rows::{self, InMemory};
+use brigade_kitchen::state::rows;
+use brigade_kitchen::state::rows::InMemory;
 use brigade_kitchen::{Entry, Kitchen, Row, Rules};
 
 use crate::many::{Plan, run_many};

@@ -177,8 +177,9 @@ impl Simulation {
         for id in &self.backend.started_elsewhere {
             let id = id.as_str().parse().expect("a valid order ID");
             // Staff can give up an overdue or stranded order before any of its pizzas has been started.
-            let ended =
-                || brigade_kitchen::order::archived_order(archive, &id).filter(was_started).map(|a| a.order.status);
+            let ended = || {
+                brigade_kitchen::orders::order::archived_order(archive, &id).filter(was_started).map(|a| a.order.status)
+            };
             let here = kitchen.order(&id).map(|o| o.status).or_else(ended);
             if matches!(here, Some(OrderStatus::InProgress | OrderStatus::Ready | OrderStatus::Failed)) {
                 wrong = Some(format!("{id} was started in the other kitchen, but is {here:?} here"));

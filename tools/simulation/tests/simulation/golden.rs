@@ -5,7 +5,8 @@ use std::fs::File;
 use std::io::Write;
 use std::path::Path;
 
-use brigade_kitchen::{Command, Entry, Rules, rows};
+use brigade_kitchen::state::rows;
+use brigade_kitchen::{Command, Entry, Rules};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 

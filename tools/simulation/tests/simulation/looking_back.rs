@@ -8,7 +8,7 @@ use brigade_device_sim::line::Line;
 use brigade_device_sim::sim::Grip;
 use brigade_history::DeviceFact;
 use brigade_kitchen::recipe::built_in_menu;
-use brigade_kitchen::rows::InMemory;
+use brigade_kitchen::state::rows::InMemory;
 use brigade_kitchen::{Action, Command, Directive, Kitchen, Millis, NewOrder};
 use brigade_report::{Period, Replay, build_report, build_timeline};
 use brigade_simulate::arrivals::{Rate, at_rate};

@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 
 use brigade_controller::leader::memory::Pulse;
-use brigade_kitchen::rows::{self, InMemory};
-use brigade_kitchen::{Applied, Command, DeviceId, Entry, Kitchen, Millis, Rules, invariants};
+use brigade_kitchen::state::invariants;
+use brigade_kitchen::state::rows;
+use brigade_kitchen::state::rows::InMemory;
+use brigade_kitchen::{Applied, Command, DeviceId, Entry, Kitchen, Millis, Rules};
 use brigade_replica::{PeerClocks, ReplicatedClock, Stamp};
 
 use crate::agenda::Event;

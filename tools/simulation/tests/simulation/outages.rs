@@ -33,7 +33,8 @@ fn cost(seeds: u64, rules: Rules, span_ms: Millis) -> Cost {
         sim.run_to_end();
         let node = sim.in_charge().expect("a node is in charge at the end");
         let archive = &sim.nodes[node].archive;
-        let ended = sim.orders.iter().filter_map(|o| brigade_kitchen::order::archived_order(archive, &o.new.id));
+        let ended =
+            sim.orders.iter().filter_map(|o| brigade_kitchen::orders::order::archived_order(archive, &o.new.id));
         let ready = ended.filter(|a| a.order.status == OrderStatus::Ready).flat_map(|a| a.order.pizzas);
         let is_burnt = |pizza: &String| sim.checks.spoiled.get(pizza).is_some_and(|why| why == "burnt");
         cost.served += ready.map(|pizza| pizza.to_string()).filter(is_burnt).count();

@@ -3,11 +3,12 @@
 
 use brigade_device_sim::sim::Place;
 use brigade_history::DeviceFact;
-use brigade_kitchen::ceiling::BAKE_MS_MAX;
+use brigade_kitchen::devices::ceiling::BAKE_MS_MAX;
+use brigade_kitchen::orders::pizza;
 use brigade_kitchen::recipe::Recipe;
 use brigade_kitchen::{
     Command, Content, Decision, Directive, Incident, Millis, NewOrder, OrderId, PizzaId, Question, RecipeId, Refusal,
-    Reply, Rules, pizza,
+    Reply, Rules,
 };
 use brigade_protocol::Id;
 

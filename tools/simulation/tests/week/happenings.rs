@@ -1,7 +1,7 @@
 //! Plays what a kitchen's staff and computers do beside cooking.
 
 use brigade_kitchen::dish::Price;
-use brigade_kitchen::order::archived_order;
+use brigade_kitchen::orders::order::archived_order;
 use brigade_kitchen::{Command, OrderStatus, Recipe, Reply};
 
 use crate::record::Record;

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use axum::http::header::{AUTHORIZATION, HeaderMap, HeaderValue};
 use parking_lot::{Mutex, MutexGuard};
 
-use brigade_kitchen::access::hour_of;
+use brigade_kitchen::people::access::hour_of;
 use brigade_kitchen::{Command, Reply, TokenId};
 use brigade_net::clock::wall_ms;
 

@@ -10,7 +10,7 @@ use brigade_api::Items;
 use brigade_kitchen::allergens::{Allergy, Conflict};
 use brigade_kitchen::journal::{Note, Series};
 use brigade_kitchen::menu::Article;
-use brigade_kitchen::order::RemakeRequest;
+use brigade_kitchen::orders::order::RemakeRequest;
 use brigade_kitchen::{ArchivedOrder, AuditContext, RecipeId, Refusal};
 use brigade_protocol::Id as IdText;
 

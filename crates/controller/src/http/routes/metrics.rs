@@ -120,7 +120,8 @@ impl Page {
             promises,
         );
         let menu = kitchen.recipes().collect();
-        let plain = || brigade_kitchen::limit::steady_rate_with_belts(&menu, kitchen.line(), &kitchen.list_belts());
+        let plain =
+            || brigade_kitchen::schedule::limit::steady_rate_with_belts(&menu, kitchen.line(), &kitchen.list_belts());
         let limit = kitchen
             .measure_workload(kitchen.recipes())
             .map_or_else(plain, |workload| workload.steady_rate())

@@ -1,7 +1,7 @@
 //! Reads the numbers of closed orders from the smallest list in the archive that has all the orders of a filter.
 
 use brigade_kitchen::OrderStatus;
-use brigade_kitchen::order::{archive_number_key, number_of};
+use brigade_kitchen::orders::order::{archive_number_key, number_of};
 use brigade_kitchen::orders::status_index::{read_number, status_key};
 
 use crate::http::problems::Problem;

@@ -6,8 +6,8 @@ use axum::response::{IntoResponse, Response};
 
 use brigade_api::allergy::check_fields;
 use brigade_kitchen::handover::Handover;
-use brigade_kitchen::order::archive_key;
-use brigade_kitchen::rows::decode;
+use brigade_kitchen::orders::order::archive_key;
+use brigade_kitchen::state::rows::decode;
 use brigade_kitchen::{
     ArchivedOrder, AuditContext, Command, Item, Kitchen, Millis, NewOrder, Order, OrderId, Refusal, Reply, Ticket,
 };

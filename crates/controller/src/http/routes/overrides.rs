@@ -1,8 +1,8 @@
 //! Parses requests that override holds placed by other people. The kitchen decides whether to grant each request (`kitchen::holds`).
 
 use brigade_kitchen::AuditContext;
-use brigade_kitchen::access::NAME_LENGTH_MAX;
-use brigade_kitchen::holds::HOLDS_MAX;
+use brigade_kitchen::people::access::NAME_LENGTH_MAX;
+use brigade_kitchen::people::holds::HOLDS_MAX;
 
 use crate::http::extract::check_text;
 use crate::http::problems::{Kind, Problem};

@@ -5,7 +5,7 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 
 use brigade_api::kitchen::photo::{InspectionView, PhotoList, PhotoView};
-use brigade_kitchen::pizza::Judgement;
+use brigade_kitchen::orders::pizza::Judgement;
 use brigade_kitchen::{Kitchen, Order, Pizza, PizzaId};
 
 use super::pizzas::{find_closed_order, find_open_order, unknown};

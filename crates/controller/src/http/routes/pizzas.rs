@@ -3,7 +3,7 @@
 use axum::extract::State;
 
 use brigade_api::kitchen::placing::RemakeBody;
-use brigade_kitchen::order::archive_number_key;
+use brigade_kitchen::orders::order::archive_number_key;
 use brigade_kitchen::{ArchivedOrder, AuditContext, Command, Kitchen, Millis, Order, OrderId, PizzaId};
 
 use crate::http::access::Caller;

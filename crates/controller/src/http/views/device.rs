@@ -1,6 +1,6 @@
 //! API representation of devices.
 
-use brigade_kitchen::device::{LaneState, Quarantine, Recovery};
+use brigade_kitchen::devices::device::{LaneState, Quarantine, Recovery};
 use brigade_kitchen::{Content, Conveyor, Device, HoldTarget, Kitchen, Lane, Millis};
 
 use super::hold::list_holds;

@@ -1,6 +1,6 @@
 //! The history of an order: the attempts for each pizza, including discarded pizzas.
 
-use brigade_kitchen::pizza::{Judgement, PastAttempt};
+use brigade_kitchen::orders::pizza::{Judgement, PastAttempt};
 use brigade_kitchen::{ArchivedOrder, Attempt, Kitchen, Millis, Order, Pizza};
 
 use super::time::{rfc3339, until};

@@ -1,7 +1,7 @@
 //! API representation of incidents and their resolutions.
 
 use brigade_api::kitchen::photo::PhotoView;
-use brigade_kitchen::incident::{Incident, Question};
+use brigade_kitchen::people::incident::{Incident, Question};
 use brigade_kitchen::{Decision, Escalation, Kitchen, Millis, Misfit, Place, Stranded, Uncontrolled};
 
 use super::time::{rfc3339, until};

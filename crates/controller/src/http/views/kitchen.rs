@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use brigade_kitchen::limit::{Belt, Line, Mix, Workload, lower_bound, steady_rate_with_belts};
+use brigade_kitchen::schedule::limit::{Belt, Line, Mix, Workload, lower_bound, steady_rate_with_belts};
 use brigade_kitchen::status::Capacity;
 use brigade_kitchen::{HoldTarget, Kitchen, Millis, Recipe, RecipeId};
 

@@ -3,9 +3,9 @@
 use brigade_api::allergy::AllergyView;
 use brigade_api::fields::Extensible::Known;
 use brigade_api::kitchen::order::{ItemAllergens, LineView};
-use brigade_kitchen::order::DiscardedPizza;
 use brigade_kitchen::orders::allergies::JudgedItem;
 use brigade_kitchen::orders::changes::UNDO_MS;
+use brigade_kitchen::orders::order::DiscardedPizza;
 use brigade_kitchen::{ArchivedOrder, Item, Kitchen, Millis, Order, OrderStatus, Pizza};
 
 use crate::forecasts::Forecast;

@@ -1,8 +1,8 @@
 //! API representation of pizzas.
 
 use brigade_api::kitchen::order::describe_details;
-use brigade_kitchen::order::DiscardedPizza;
-use brigade_kitchen::pizza::Judgement;
+use brigade_kitchen::orders::order::DiscardedPizza;
+use brigade_kitchen::orders::pizza::Judgement;
 use brigade_kitchen::{Custody, Item, Millis, Order, Pizza, Place};
 
 use super::time::until;

@@ -9,10 +9,10 @@ mod tests {
 
     use super::*;
     use crate::http::views::word;
-    use brigade_kitchen::access::Role;
-    use brigade_kitchen::device::Standing;
-    use brigade_kitchen::limit::Bottleneck;
+    use brigade_kitchen::devices::device::Standing;
+    use brigade_kitchen::people::access::Role;
     use brigade_kitchen::recipe::NMinusOne;
+    use brigade_kitchen::schedule::limit::Bottleneck;
     use brigade_kitchen::status::KitchenState;
     use brigade_kitchen::{
         Action, Condition, DeviceKind, DiscardReason, Event, Life, Mode, OrderStatus, PizzaState, Source, Verdict,

@@ -6,8 +6,8 @@
 
 use futures::future::join_all;
 
-use brigade_kitchen::assignment::ConfigurationVersion;
-use brigade_kitchen::feed::News;
+use brigade_kitchen::backend::assignment::ConfigurationVersion;
+use brigade_kitchen::backend::feed::News;
 use brigade_kitchen::text::escape_controls;
 use brigade_kitchen::{AssignedOrder, AuditContext, BackendAnswer, Command, Epoch, Kitchen, Millis, OrderId, Reply};
 use brigade_protocol::Id;

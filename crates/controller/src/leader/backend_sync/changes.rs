@@ -1,6 +1,6 @@
 //! Converts the backend's requests to edit an order into commands.
 
-use brigade_kitchen::feed::News;
+use brigade_kitchen::backend::feed::News;
 use brigade_kitchen::ticket::are_same_items;
 use brigade_kitchen::{Command, Edit, Kitchen, Order, OrderChange, OrderId, Timing};
 use brigade_protocol::exchange::ItemChange;

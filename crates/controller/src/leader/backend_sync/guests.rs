@@ -1,6 +1,6 @@
 //! Converts the backend's retention, and its requests to erase guests, into commands.
 
-use brigade_kitchen::feed::News;
+use brigade_kitchen::backend::feed::News;
 use brigade_kitchen::orders::guests::GuestChange;
 use brigade_kitchen::{Command, Kitchen, OrderId};
 use brigade_protocol::exchange::ExchangeAnswer;

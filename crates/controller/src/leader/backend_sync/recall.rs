@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use brigade_kitchen::order::{archive_key, archive_number_key, number_of};
+use brigade_kitchen::orders::order::{archive_key, archive_number_key, number_of};
 use brigade_kitchen::{ArchivedOrder, Order, OrderId, OrderStatus};
 use brigade_protocol::Id;
 use brigade_protocol::exchange::{ExchangeRequest, Progress};
@@ -122,7 +122,7 @@ fn add_closed(records: &impl OrderRecords, recall: Recall, wall: u64, found: &mu
 
 fn read_archived(records: &impl OrderRecords, id: &[u8]) -> io::Result<Option<Order>> {
     let id = OrderId::try_from(String::from_utf8_lossy(id).into_owned()).map_err(io::Error::other)?;
-    let decode = |row: Vec<u8>| brigade_kitchen::rows::decode(&row).map_err(io::Error::other);
+    let decode = |row: Vec<u8>| brigade_kitchen::state::rows::decode(&row).map_err(io::Error::other);
     Ok(records.read_row(&archive_key(&id))?.map(decode).transpose()?.map(|archived: ArchivedOrder| archived.order))
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::forecasts::{Forecast, Forecasts, find_step};
 use crate::headline::ReplicaFacts;
 use crate::leader::tenure::Shared;
-use brigade_kitchen::feed::{News as KitchenNews, Outcome as FeedOutcome};
+use brigade_kitchen::backend::feed::{News as KitchenNews, Outcome as FeedOutcome};
 use brigade_kitchen::hours::DAY_MS;
 use brigade_kitchen::status::Capacity;
 use brigade_kitchen::{Kitchen, Order, OrderId, OrderStatus};

@@ -1,6 +1,6 @@
 //! Tests how a kitchen applies the backend's responses, and how it reports its own state.
 
-use brigade_kitchen::rows::InMemory;
+use brigade_kitchen::state::rows::InMemory;
 use brigade_kitchen::{Command, Entry, Kitchen, OrderStatus};
 use brigade_protocol::exchange::{Assignment, Configuration, ExchangeAnswer, Held, News, Progress};
 

@@ -1,4 +1,4 @@
-//! Detects other clusters with the same kitchen name. `brigade_kitchen::cluster` decides which cluster controls the devices.
+//! Detects other clusters with the same kitchen name. `brigade_kitchen::leadership::cluster` decides which cluster controls the devices.
 //!
 //! A cluster that has no devices yet checks for rivals before it claims any devices. It publishes a probe and waits to see whether another
 //! cluster's leader answers. Without this check, the new cluster could take over devices that don't compare cluster IDs or that have just
@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::time::sleep;
 use tracing::warn;
 
-use brigade_kitchen::cluster::Cluster;
+use brigade_kitchen::leadership::cluster::Cluster;
 use brigade_kitchen::{Command, Epoch, Kitchen, Millis, Reply, Rival};
 use brigade_net::clock::boottime_ms;
 use brigade_protocol::LeaderState;

@@ -1,7 +1,7 @@
 //! Reads the evidence about a robot's position from its messages: whether it can go home, whether it is clear, and whether a cancelled
 //! transfer had started. `intake` and `dispatch` call this module.
 
-use brigade_kitchen::device::Position;
+use brigade_kitchen::devices::device::Position;
 use brigade_kitchen::{Action, Ages, Device, HomeFact, Kitchen, Report, TaskState};
 use brigade_protocol as protocol;
 use brigade_protocol::{Act, CancelClass, State};

@@ -21,8 +21,8 @@ use tokio::sync::broadcast::error::RecvError;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, warn};
 
-use brigade_kitchen::order::archive_key;
-use brigade_kitchen::rows::decode;
+use brigade_kitchen::orders::order::archive_key;
+use brigade_kitchen::state::rows::decode;
 use brigade_kitchen::{ArchivedOrder, Event, OrderId};
 use brigade_replica::RaftNode;
 

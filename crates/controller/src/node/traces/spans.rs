@@ -4,7 +4,7 @@
 //! IDs are derived by hashing names, so two replicas that build the same trace after a failover produce the same IDs. The trace ID can be
 //! computed from the order ID.
 
-use brigade_kitchen::pizza::{Judgement, PastAttempt};
+use brigade_kitchen::orders::pizza::{Judgement, PastAttempt};
 use brigade_kitchen::{ArchivedOrder, Millis};
 use brigade_net::secret;
 

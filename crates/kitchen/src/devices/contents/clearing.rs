@@ -1,14 +1,14 @@
 //! Clears lanes that contain unexpected objects, and detects missing pizzas. Also runs self-tests on devices before they return to service.
 
-use crate::device::{LaneState, Recovery, Standing};
+use crate::devices::device::{LaneState, Recovery, Standing};
 use crate::devices::health::discipline;
 use crate::ids::{DeviceId, InstructionId, Lane};
 use crate::message::DeviceReason;
-use crate::outbox::{Op, Params};
-use crate::pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
+use crate::orders::pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
 use crate::report::{AttemptId, Content, Job};
 use crate::schedule;
 use crate::schedule::access::{self, Side};
+use crate::work::outbox::{Op, Params};
 use crate::{Action, Condition, Device, DeviceKind, Kitchen, Life, Mode, orders, people, work};
 
 /// Remakes a pizza if its device no longer reports holding it, unless staff have saved it.

@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::devices::device::LaneState;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{
     Attempt, Content, DeviceId, InstructionId, Job, Kitchen, Life, Millis, Op, Outcome, PizzaId, Place, schedule, work,
 };

@@ -1,10 +1,10 @@
 //! Tracks device failures and refusals. A device that fails too often is quarantined, and the backend is notified once.
 
 use super::suspicion;
-use crate::device::{Failure, Quarantine, Recovery};
+use crate::backend::feed::News;
+use crate::devices::device::{Failure, Quarantine, Recovery};
 use crate::devices::{Devices, variation};
 use crate::event::Event;
-use crate::feed::News;
 use crate::ids::DeviceId;
 use crate::message::{DeviceFault, DeviceReason};
 use crate::{Escalation, Kitchen};

@@ -6,15 +6,15 @@
 use std::collections::BTreeMap;
 
 use super::discipline;
-use crate::attempt::{Attempt, Outcome};
 use crate::command::{Life, Reply};
-use crate::device::Recovery;
+use crate::devices::device::Recovery;
 use crate::ids::{DeviceId, InstructionId, Millis, PizzaId};
-use crate::incident::Question;
 use crate::message::{Denial, DeviceFault, DeviceReason, Ending};
-use crate::pizza::{DiscardReason, Input, PizzaState};
+use crate::orders::pizza::{DiscardReason, Input, PizzaState};
+use crate::people::incident::Question;
 use crate::refusal::Refusal;
 use crate::report::Job;
+use crate::work::attempt::{Attempt, Outcome};
 use crate::{Device, Kitchen, Standing, orders, people, work};
 
 /// Records the monitor's assessment of a device's heartbeats.

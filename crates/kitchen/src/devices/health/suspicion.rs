@@ -3,7 +3,7 @@
 //! The kitchen needs up to a minute to be sure that a robot hangs, and a self-test does not prove that a robot can unload. Every pizza that
 //! is loaded in the meantime may burn. A doubtful robot still counts as available, and still unloads the pizzas that are in the ovens.
 
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{
     Action, Attempt, Device, DeviceId, DeviceKind, Kitchen, Life, Millis, Pizza, PizzaId, PizzaState, Place, Question,
     schedule,

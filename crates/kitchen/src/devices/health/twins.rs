@@ -3,7 +3,7 @@
 //! A twin keeps reporting, because the leader asks for the state of every boot that it hears. Reports that were merely delayed stop soon.
 
 use super::discipline;
-use crate::device::Quarantine;
+use crate::devices::device::Quarantine;
 use crate::message::{DeviceReason, Ending};
 use crate::{DeviceId, Incident, Kitchen, Life, Millis, Question, Reply, people, schedule};
 

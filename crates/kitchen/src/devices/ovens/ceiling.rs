@@ -6,10 +6,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::device::Device;
+use crate::devices::device::Device;
+use crate::devices::paths::Gap;
 use crate::ids::{DeviceId, Millis, RecipeId};
 use crate::message::{Denial, Violation};
-use crate::paths::Gap;
 use crate::recipe::Recipe;
 use crate::{Action, Conveyor, Kitchen, Standing};
 

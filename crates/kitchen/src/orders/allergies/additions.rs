@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::dish::Allergens;
-use crate::incident::Subject;
 use crate::message::Ending;
 use crate::orders::counter;
+use crate::people::incident::Subject;
 use crate::{Archive, Incident, Kitchen, Order, OrderId, OrderStatus, Question, Recipe, RecipeId, people};
 
 /// Maximum length of each list in the question, so that its row and its event stay small.

@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 use super::{NAMED_MAX, accept_conflicts, list_undecided, refuse_conflicts};
 use crate::allergens::{Allergy, Conflict, Statement};
 use crate::message::{Denial, Hint};
-use crate::order::RemakeRequest;
 use crate::orders::counter;
 use crate::orders::intake::changes;
+use crate::orders::order::RemakeRequest;
 use crate::{Archive, Edit, Item, Kitchen, NewOrder, Order, OrderId};
 
 /// Returns true unless the consent is limited to other conflicts.

@@ -23,9 +23,9 @@ pub(crate) use questions::{check_decision, follow_decision, review_allergies};
 use std::collections::BTreeSet;
 
 use super::counter;
+use super::order::RemakeRequest;
 use crate::allergens::{Allergy, Conflict};
 use crate::message::Denial;
-use crate::order::RemakeRequest;
 use crate::{Archive, ArchivedOrder, Event, Kitchen, Order, OrderId, Pizza, RecipeId, Refusal};
 
 /// Maximum number of conflicts in a refusal or a question, so that its row stays small. A later question names the others.

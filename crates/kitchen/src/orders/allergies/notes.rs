@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use crate::allergens::{Allergy, Statement, words};
-use crate::incident::Subject;
 use crate::message::Ending;
-use crate::order::RemakeRequest;
 use crate::orders::counter::{self, holding};
 use crate::orders::intake::changes;
+use crate::orders::order::RemakeRequest;
+use crate::people::incident::Subject;
 use crate::{Archive, ArchivedOrder, Incident, Item, Kitchen, Order, OrderId, Question, people};
 
 /// Maximum number of texts in a question, so that its row stays small. A later question has the others.

@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{NAMED_MAX, accept_conflicts, list_undecided, notes};
 use crate::allergens::{Allergy, Conflict, Statement};
-use crate::incident::Subject;
 use crate::item::Choice;
 use crate::message::{Denial, Ending, Hint, OrderReason};
-use crate::order::RemakeRequest;
 use crate::orders::cooking::lifecycle;
 use crate::orders::counter::{self, holding, reopening};
 use crate::orders::intake::{changes, closing, handing_out};
+use crate::orders::order::RemakeRequest;
+use crate::people::incident::Subject;
 use crate::{
     Archive, ArchivedOrder, Decision, DiscardReason, Incident, Item, Kitchen, OrderId, OrderStatus, PizzaId, Question,
     people,

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use super::{NAMED_MAX, list_undecided};
 use crate::allergens::{Cause, Conflict};
-use crate::incident::Subject;
 use crate::orders::counter;
 use crate::orders::intake::changes;
+use crate::people::incident::Subject;
 use crate::{ArchivedOrder, Kitchen, Question, people};
 
 /// The conflicts are stored with the order, so that the guest's page warns whatever becomes of the recipe.

@@ -4,13 +4,13 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::feed::News;
+use crate::backend::feed::News;
 use crate::hours::DAY_MS;
 use crate::message::{Denial, Hint};
 use crate::orders::counter;
 use crate::orders::intake::{changes, identity};
 use crate::personal::erase_guest;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{Archive, Kitchen, Order, OrderId, OrderStatus, Refusal, Reply};
 
 /// A change to the data about guests.

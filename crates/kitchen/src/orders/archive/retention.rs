@@ -4,10 +4,10 @@
 //! archive. Each log entry deletes only a few rows, so lowering a limit does not stall the kitchen.
 
 use super::status_index;
-use crate::food_safety;
-use crate::order::archived_order;
-use crate::order::{archive_key, archive_number_key, number_of};
-use crate::rows::{Row, decode, encode};
+use crate::orders::food_safety;
+use crate::orders::order::archived_order;
+use crate::orders::order::{archive_key, archive_number_key, number_of};
+use crate::state::rows::{Row, decode, encode};
 use crate::{Archive, Kitchen, Order, OrderId, OrderStatus};
 
 /// Maximum number of deletions per log entry, counted separately for orders and records.

@@ -5,9 +5,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::order::archived_order;
+use crate::orders::order::archived_order;
 use crate::orders::order::{archive_number_key, number_of};
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{Archive, Kitchen, Order, OrderId, OrderStatus, Row};
 
 /// Maximum number of older orders that one log entry adds. More would delay the entry.

@@ -2,13 +2,13 @@
 
 use crate::event::Event;
 use crate::ids::{PizzaId, RecipeId};
-use crate::incident::Question;
 use crate::message::Ending;
-use crate::order::{DiscardedPizza, Order, Waiting};
 use crate::orders::allergies;
 use crate::orders::counter::holding;
 use crate::orders::intake::{announcing, closing};
-use crate::pizza::{Custody, DiscardReason, Input, Pizza, PizzaState, advance};
+use crate::orders::order::{DiscardedPizza, Order, Waiting};
+use crate::orders::pizza::{Custody, DiscardReason, Input, Pizza, PizzaState, advance};
+use crate::people::incident::Question;
 use crate::{Kitchen, devices, journal, menu, people, work};
 
 /// Number of recent intervals that are used to compute the current throughput. Each interval is the time from one packed pizza to the next.

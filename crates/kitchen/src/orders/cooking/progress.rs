@@ -4,7 +4,7 @@
 //! pizza, because a report may arrive after the pizza has been discarded.
 
 use crate::orders::Pizzas;
-use crate::pizza::{Exit, Judgement, OpenGate, PastAttempt};
+use crate::orders::pizza::{Exit, Judgement, OpenGate, PastAttempt};
 use crate::{Custody, DeviceId, Job, Millis, Pizza, PizzaId, PizzaState, Place};
 
 /// Maximum number of past attempts in a pizza's history.

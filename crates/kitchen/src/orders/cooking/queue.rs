@@ -6,7 +6,7 @@
 use std::collections::{BTreeSet, btree_set};
 use std::sync::OnceLock;
 
-use crate::limit::Mix;
+use crate::schedule::limit::Mix;
 use crate::schedule::{LOOK_AHEAD, QueueKey};
 use crate::{PizzaId, Recipe};
 

@@ -7,13 +7,13 @@
 use super::lifecycle;
 use crate::ids::PizzaId;
 use crate::message::{Denial, Hint, OrderReason};
-use crate::order::find_archived_by_number;
-use crate::order::{OrderStatus, RemakeRequest};
 use crate::orders::counter::reopening;
 use crate::orders::intake::{changes, closing};
-use crate::pizza::{DiscardReason, PizzaState};
+use crate::orders::order::find_archived_by_number;
+use crate::orders::order::{OrderStatus, RemakeRequest};
+use crate::orders::pizza::{DiscardReason, PizzaState};
 use crate::refusal::Refusal;
-use crate::rows::Archive;
+use crate::state::rows::Archive;
 use crate::{Kitchen, Order, OrderId, Reply};
 
 /// A person's decision to throw pizzas away.
@@ -110,7 +110,7 @@ pub(in crate::orders) fn reject_pizzas(kitchen: &mut Kitchen, order: &OrderId, p
 /// Builds the reply when the pizza is not found in the kitchen's state. The pizza may have been remade, may have left the kitchen, or
 /// may never have existed.
 fn reply_for_missing_pizza(kitchen: &Kitchen, id: PizzaId, archive: &dyn Archive) -> Result<Reply, Denial> {
-    let is_same = |discarded: &crate::order::DiscardedPizza| discarded.pizza == id;
+    let is_same = |discarded: &crate::orders::order::DiscardedPizza| discarded.pizza == id;
     if let Some(order) = kitchen.orders.values().find(|order| order.number == id.order) {
         let remade = order.discarded.iter().any(is_same);
         if remade {

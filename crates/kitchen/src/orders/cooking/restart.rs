@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::message::Ending;
-use crate::order::{DiscardedPizza, Waiting};
+use crate::orders::order::{DiscardedPizza, Waiting};
 use crate::{DiscardReason, Kitchen, Order, Pizza, PizzaId, PizzaState};
 
 /// Renumbers the open orders consecutively, ending at the current log index, and queues their pizzas again. A packed one may

@@ -5,14 +5,14 @@
 use serde::{Deserialize, Serialize};
 
 use super::{late_hand_outs, reopening};
-use crate::incident::Subject;
 use crate::message::{Denial, Ending};
-use crate::order::RemakeRequest;
-use crate::order::archived_order;
 use crate::orders::cooking::remake::{self, Verdict};
 use crate::orders::intake::handing_out;
 use crate::orders::intake::identity;
-use crate::table::{Table, owns_rows};
+use crate::orders::order::RemakeRequest;
+use crate::orders::order::archived_order;
+use crate::people::incident::Subject;
+use crate::state::table::{Table, owns_rows};
 use crate::{
     Archive, Decision, DiscardReason, Kitchen, Millis, Order, OrderId, Pizza, PizzaId, Question, people, schedule,
 };

@@ -1,8 +1,8 @@
 //! Lets a pizza that is past its holding limit leave only by a person's decision, and records that it did.
 
 use super::holding::{self, Packed};
-use crate::order::RemakeRequest;
 use crate::orders::food_safety;
+use crate::orders::order::RemakeRequest;
 use crate::{Archive, ArchivedOrder, Kitchen, Millis, Order, OrderId, Pizza, PizzaId, PizzaState};
 
 /// Returns the row of a packed pizza that is past its limit at the kitchen time `now`.
@@ -45,7 +45,7 @@ pub(super) fn release_pizzas(
     word: &RemakeRequest,
     archive: &dyn Archive,
 ) {
-    let ready = crate::order::archived_order(archive, id).filter(|_| !kitchen.orders.contains(id));
+    let ready = crate::orders::order::archived_order(archive, id).filter(|_| !kitchen.orders.contains(id));
     let release = |pizza: &PizzaId| {
         let packed = match &ready {
             Some(ready) => find_packed(kitchen, &ready.order, ready.pizzas.iter().find(|own| own.id == *pizza)?),

@@ -14,9 +14,9 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::order::archive_key;
-use crate::order::archived_order;
-use crate::rows::{InMemory, decode, encode};
-use crate::table::{Table, owns_rows};
+use super::order::archived_order;
+use crate::state::rows::{InMemory, decode, encode};
+use crate::state::table::{Table, owns_rows};
 use crate::{Archive, ArchivedOrder, Kitchen, Order, OrderId, OrderStatus, RecipeId, Row};
 
 /// Maximum number of listed orders. Some kitchens never record a hand-out.

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{Kitchen, OrderId, PizzaId, Reply};
 
 /// Maximum number of waiting labels. The oldest gives way, because its box has long left.

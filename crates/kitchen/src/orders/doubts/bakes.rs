@@ -1,12 +1,12 @@
 //! Asks staff about a packed pizza whose bake nothing has confirmed, and replaces one that is found to be bad. Since rules version 12.
 
-use crate::incident::Subject;
 use crate::message::Ending;
-use crate::order::RemakeRequest;
 use crate::orders::cooking::lifecycle;
 use crate::orders::cooking::remake::{self, Verdict as Rejection};
 use crate::orders::counter::reopening;
-use crate::pizza::Judgement;
+use crate::orders::order::RemakeRequest;
+use crate::orders::pizza::Judgement;
+use crate::people::incident::Subject;
 use crate::{
     Archive, Decision, DiscardReason, Incident, Job, Kitchen, Millis, Order, OrderId, OrderStatus, Pizza, PizzaId,
     Question, Verdict, people, schedule,
@@ -87,8 +87,8 @@ pub(crate) fn remake_unconfirmed(kitchen: &mut Kitchen, pizza: PizzaId) {
 
 /// Remakes a pizza of a READY order that staff have taken from the counter.
 pub(crate) fn replace_rejected(kitchen: &mut Kitchen, pizza: PizzaId, word: RemakeRequest, archive: &dyn Archive) {
-    let closed =
-        crate::order::find_archived_by_number(archive, pizza.order).filter(|_| kitchen.rules().settles_doubts());
+    let closed = crate::orders::order::find_archived_by_number(archive, pizza.order)
+        .filter(|_| kitchen.rules().settles_doubts());
     let ready = closed.filter(|own| own.order.status == OrderStatus::Ready && own.order.pizzas.contains(&pizza));
     let Some(ready) = ready.filter(|ready| reopening::check_reopening(kitchen, ready).is_ok()) else { return };
     let order = ready.order.id.clone();

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::message::{Denial, Hint};
 use crate::orders::intake::changes;
 use crate::orders::{Orders, counter};
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{Archive, Kitchen, Order, OrderId, Reply};
 
 /// A person's word about an order. The audit log records who gave it.

@@ -3,8 +3,8 @@
 use super::{Doubt, bakes};
 use crate::orders::counter::{self, late_hand_outs};
 use crate::orders::intake::closing;
-use crate::rows::InMemory;
-use crate::table::{Table, owns_rows};
+use crate::state::rows::InMemory;
+use crate::state::table::{Table, owns_rows};
 use crate::{ArchivedOrder, Kitchen, OrderId, OrderStatus};
 
 /// The open orders that a doubt has kept from becoming READY.

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::{CLEANING_FORMAT, COLUMNS, KeptRecord, append_record, escape_fields, text};
-use crate::order::RemakeRequest;
 use crate::orders::counter::holding::Packed;
+use crate::orders::order::RemakeRequest;
 use crate::{Device, DeviceKind, Kitchen, Order, OrderStatus, Pizza};
 
 /// Writes the record of a cleaning. The device is in the column of its first step, and `incidents` names the person.

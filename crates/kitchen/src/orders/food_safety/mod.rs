@@ -14,9 +14,9 @@ pub mod text;
 
 use serde::{Deserialize, Serialize};
 
-use crate::order::ArchivedOrder;
+use super::order::ArchivedOrder;
 use crate::orders::Orders;
-use crate::rows::{Row, decode, encode};
+use crate::state::rows::{Row, decode, encode};
 use crate::{Kitchen, Millis, is_zero};
 
 pub(crate) use events::record_cleaning;

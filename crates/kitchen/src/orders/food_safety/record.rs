@@ -7,10 +7,10 @@
 use super::text::{celsius, rfc3339, seconds};
 use super::{Chain, wall_of};
 use crate::ids::{Millis, PizzaId, RecipeId};
-use crate::incident::{Incident, Question};
 use crate::message::word_for_record;
-use crate::order::{ArchivedOrder, Order};
-use crate::pizza::{DiscardReason, Judgement, OVERTAKEN, PastAttempt, PizzaState};
+use crate::orders::order::{ArchivedOrder, Order};
+use crate::orders::pizza::{DiscardReason, Judgement, OVERTAKEN, PastAttempt, PizzaState};
+use crate::people::incident::{Incident, Question};
 use crate::report::Job;
 use crate::vocabulary::Verdict;
 

@@ -1,6 +1,6 @@
 //! Announces an order's new status to the counter, the event stream, the webhooks and the backend.
 
-use crate::feed::News;
+use crate::backend::feed::News;
 use crate::orders::cooking::overdue;
 use crate::orders::counter;
 use crate::{Event, Kitchen, Order, OrderId, OrderStatus};

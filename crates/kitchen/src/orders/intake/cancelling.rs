@@ -2,8 +2,8 @@
 
 use super::closing::end_order;
 use crate::message::{Denial, Message};
-use crate::order::archived_order;
 use crate::orders::cooking::lifecycle;
+use crate::orders::order::archived_order;
 use crate::{Archive, DiscardReason, Kitchen, OrderId, OrderStatus, PizzaState, Refusal, Reply};
 
 pub(crate) fn cancel_order(

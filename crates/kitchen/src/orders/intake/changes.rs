@@ -8,14 +8,14 @@ use serde::{Deserialize, Serialize};
 
 use super::editing::{self, Edit};
 use super::{announcing, cancelling, closing, identity, later, opening, placing};
-use crate::feed::News;
+use crate::backend::feed::News;
 use crate::message::{Denial, Hint, Message, OrderReason};
-use crate::order::archive_key;
-use crate::order::archived_order;
 use crate::orders::cooking::lifecycle;
 use crate::orders::counter::{self, holding, sides};
+use crate::orders::order::archive_key;
+use crate::orders::order::archived_order;
 use crate::orders::{allergies, doubts};
-use crate::rows::encode;
+use crate::state::rows::encode;
 use crate::ticket::{OrderDetails, are_same_items};
 use crate::{
     Archive, Custody, DiscardReason, Event, Item, Kitchen, Millis, Order, OrderId, OrderStatus, Pizza, PizzaId,

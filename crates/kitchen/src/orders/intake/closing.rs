@@ -3,13 +3,13 @@
 use super::announcing::announce_order;
 use super::later;
 use crate::message::{Ending, Message, OrderReason};
-use crate::order::{ArchivedOrder, Order, OrderStatus, archive_key, archive_number_key};
 use crate::orders::archive::{retention, status_index};
 use crate::orders::cooking::lifecycle;
 use crate::orders::counter::holding;
+use crate::orders::order::{ArchivedOrder, Order, OrderStatus, archive_key, archive_number_key};
+use crate::orders::pizza::{DiscardReason, Pizza, PizzaState};
 use crate::orders::{doubts, food_safety};
-use crate::pizza::{DiscardReason, Pizza, PizzaState};
-use crate::rows::{Row, encode};
+use crate::state::rows::{Row, encode};
 use crate::{Kitchen, Millis, OrderId, PizzaId, journal, people, work};
 
 /// Closes an order, and moves the order and its pizzas to the archive. This is the only place where orders are closed.

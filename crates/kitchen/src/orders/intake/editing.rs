@@ -27,7 +27,7 @@ pub struct Edit {
     pub allergy: crate::allergens::Allergy,
     /// The caller's decision to accept all conflicts with the allergy.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
-    pub consent: Option<crate::order::RemakeRequest>,
+    pub consent: Option<crate::orders::order::RemakeRequest>,
     /// If not empty, `consent` covers only these conflicts. This field and the next were added in rules version 11.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub shown_conflicts: std::collections::BTreeSet<crate::allergens::Conflict>,

@@ -2,11 +2,11 @@
 
 use super::announcing::announce_order;
 use crate::message::{Denial, Ending};
-use crate::order::archive_key;
 use crate::orders::archive::status_index;
 use crate::orders::counter::{self, holding};
 use crate::orders::doubts;
-use crate::rows::{Row, encode};
+use crate::orders::order::archive_key;
+use crate::state::rows::{Row, encode};
 use crate::{Archive, Kitchen, OrderId, OrderStatus, Refusal, Reply};
 
 pub(crate) fn collect_order(kitchen: &mut Kitchen, id: &OrderId, archive: &dyn Archive) -> Result<Reply, Denial> {

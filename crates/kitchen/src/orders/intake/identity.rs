@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{cancelling, shops};
 use crate::message::Denial;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::ticket::{EARLY_CANCELLATION_MS, EARLY_CANCELLATIONS_MAX, OrderContent, RETRY_MS};
 use crate::{Archive, Entry, Kitchen, Millis, NewOrder, Order, OrderId, Refusal, Reply};
 

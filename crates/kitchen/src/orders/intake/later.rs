@@ -7,9 +7,9 @@ use brigade_types::booking::{self, Booking};
 use brigade_types::hours::DAY_MS;
 
 use super::opening;
-use crate::limit::{Line, SteadyRate, Workload, steady_rate};
 use crate::message::Denial;
 use crate::orders::cooking::lifecycle;
+use crate::schedule::limit::{Line, SteadyRate, Workload, steady_rate};
 use crate::{Device, Event, Item, Kitchen, Millis, NewOrder, Order, OrderId, Recipe, Refusal, devices, schedule};
 
 /// Bounds on the interval between reviews of scheduled orders. Each review needs a log entry.

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::message::{Denial, Violation};
 use crate::state::meta::keeps_in_meta;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{Kitchen, Reply};
 
 /// The local time at which a business day begins.

@@ -8,7 +8,7 @@ use brigade_types::hours::{Hours, Zone};
 
 use super::closing;
 use crate::message::{Denial, OrderReason, Violation};
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{Kitchen, Millis, Order, OrderId, OrderStatus, Refusal, Reply, Source};
 
 /// Time after the opening for which a kitchen keeps its orders for later, although its devices are still off.

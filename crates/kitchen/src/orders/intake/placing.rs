@@ -3,12 +3,12 @@
 use super::announcing::report_order_status;
 use super::cancelling::cancel_order;
 use super::{identity, later, numbering, opening, shops};
-use crate::assignment::Assignment;
+use crate::backend::assignment::Assignment;
 use crate::command::{NewOrder, PROMISE_MS_MAX, Reply, Source};
 use crate::message::{Denial, Violation};
-use crate::order::{Order, OrderStatus, archived_order};
 use crate::orders::cooking::{lifecycle, overdue};
 use crate::orders::counter::sides;
+use crate::orders::order::{Order, OrderStatus, archived_order};
 use crate::orders::{Orders, allergies};
 use crate::{Archive, Entry, Event, Kitchen, OrderId, Pizza, PizzaId, Refusal, menu, schedule};
 

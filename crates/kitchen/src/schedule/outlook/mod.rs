@@ -26,9 +26,9 @@ pub(super) use shelf::{may_fetch, should_shelve};
 use brigade_planner::{Decision, Load, Ms, decide, mix};
 use serde::{Deserialize, Serialize};
 
-use crate::pizza::Exit;
+use crate::orders::pizza::Exit;
 use crate::state::meta::keeps_in_meta;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::{Action, Kitchen, Millis, Pizza, PizzaId, PizzaState, devices, menu, status, work};
 
 use super::conveyor::adapt_recipe;

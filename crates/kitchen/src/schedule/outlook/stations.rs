@@ -2,8 +2,8 @@
 
 use brigade_planner::{Belt, Gripper, Ms, RobotSet, Slot, Time};
 
-use crate::device::LaneState;
 use crate::devices::belt::measure_entry_pause;
+use crate::devices::device::LaneState;
 use crate::schedule::CLEARING_MS;
 use crate::schedule::conveyor::EntryWait;
 use crate::schedule::{access, conveyor, exits};

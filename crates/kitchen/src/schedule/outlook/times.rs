@@ -2,8 +2,8 @@
 
 use brigade_planner::{Bake, Exit, Ms, Prep, Time};
 
+use crate::devices::learned::Learned;
 use crate::devices::variation::Variation;
-use crate::learned::Learned;
 use crate::schedule::conveyor::adapt_recipe;
 use crate::schedule::robot::VERDICT_MS;
 use crate::work::compute_report_grace_ms;

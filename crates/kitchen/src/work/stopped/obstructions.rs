@@ -6,10 +6,10 @@
 use serde::{Deserialize, Serialize};
 
 use super::{homing, positions, stranded_food};
-use crate::device::Position;
+use crate::devices::device::Position;
 use crate::message::Ending;
 use crate::schedule::access::Side;
-use crate::table::{Table, owns_rows};
+use crate::state::table::{Table, owns_rows};
 use crate::work::outcome;
 use crate::{
     Attempt, AttemptId, DeviceId, Kitchen, Millis, Outcome, PizzaId, Place, Question, Report, TaskId, TaskState, people,

@@ -4,7 +4,7 @@
 //! Such an arm is never sent home: that motion starts from a known place, and the person who moved the arm may still be there.
 
 use super::obstructions::{self, Obstruction};
-use crate::device::Position;
+use crate::devices::device::Position;
 use crate::message::{Denial, Ending};
 use crate::{
     Action, Device, DeviceId, Kitchen, Life, Mode, Place, Reply, Report, TaskState, devices, people, schedule,

@@ -15,7 +15,8 @@ use std::fs::File;
 use std::io::Write;
 use std::path::Path;
 
-use brigade_kitchen::{AuditContext, Command, DeviceKind, Reply, Role, Rules, rows};
+use brigade_kitchen::state::rows;
+use brigade_kitchen::{AuditContext, Command, DeviceKind, Reply, Role, Rules};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use serde_json::Value;

@@ -7,10 +7,10 @@ use axum::extract::{Request, State};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
 use brigade::cli::local::{Plan, Processes, Site, processes, wait_until_open};
-use brigade::config::BackendConfig;
 use brigade_backend::orders::order::State as OrderState;
 use brigade_backend::store::{AuditEntry, Mode, Registration};
 use brigade_backend::{Backend, Options};
+use brigade_controller::config::BackendConfig;
 use parking_lot::Mutex;
 use serde_json::json;
 

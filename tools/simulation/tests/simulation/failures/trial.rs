@@ -2,7 +2,8 @@
 
 use brigade_device_sim::sim::{Faults, Place};
 use brigade_history::DeviceFact;
-use brigade_kitchen::{Action, Command, Millis, NewOrder, OrderStatus, PizzaState, order};
+use brigade_kitchen::orders::order;
+use brigade_kitchen::{Action, Command, Millis, NewOrder, OrderStatus, PizzaState};
 use brigade_protocol::Mode;
 
 use super::cases::{Breakdown, Case, Failure};

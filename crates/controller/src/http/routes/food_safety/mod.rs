@@ -15,8 +15,8 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 use utoipa::{IntoParams, ToSchema};
 
-use brigade_kitchen::food_safety::{COLUMNS, Chain, text};
 use brigade_kitchen::formula::unescape_cell;
+use brigade_kitchen::orders::food_safety::{COLUMNS, Chain, text};
 
 use super::files::FileFormat;
 use crate::http::answer::INDEX_HEADER;

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use brigade_kitchen::food_safety::{KeptRecord, archive_key, number_of};
+use brigade_kitchen::orders::food_safety::{KeptRecord, archive_key, number_of};
 use brigade_replica::RaftNode;
 
 use super::Range;
