@@ -11,15 +11,20 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 
-use brigade_ctl::{
-    AuditArgs, Client, Out, Session, alarm, audit, backend, certs, cluster, devices, drain, escape_lines, events,
-    explain, food_safety, holds, hours, imports, incidents, ingredients, invitations, label, menu, orders, recipes,
-    report, status, tokens, top, upgrade, webhooks, with_scheme, zone,
-};
+use brigade_ctl::access::{audit, tokens, webhooks};
+use brigade_ctl::cluster::{backend, certs, invitations, upgrade};
+use brigade_ctl::devices::{drain, holds, incidents};
+use brigade_ctl::health::{alarm, status, top};
+use brigade_ctl::menu::{hours, ingredients, recipes};
+use brigade_ctl::orders::{explain, imports, label};
+use brigade_ctl::output::zone;
+use brigade_ctl::reports::{events, food_safety, report};
+use brigade_ctl::{AuditArgs, Client, Out, Session, cluster, devices, escape_lines, menu, orders, with_scheme};
 use brigade_net::tls::Dialer;
 use brigade_setup::{LocalNode, backup, bundle, enrol, vouch_for_copy_command};
 
-pub use brigade_ctl::{Failure, Refused, token};
+pub use brigade_ctl::access::token;
+pub use brigade_ctl::{Failure, Refused};
 
 /// Arguments of `brigade ctl`.
 #[derive(Clone, Debug, Args)]

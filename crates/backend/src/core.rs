@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 
 use brigade_protocol::{Id, Millis};
 
-use crate::chain_clock::{ChainClock, WrongClock};
+use crate::clock::chain::{ChainClock, WrongClock};
 use crate::health::Overload;
 use crate::kitchens::directory::Now;
 use crate::options::Options;

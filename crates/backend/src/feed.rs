@@ -11,13 +11,13 @@ use tokio::sync::Notify;
 
 use brigade_protocol::Millis;
 
+use crate::access::token_cache::TokenCache;
 use crate::core::Core;
 use crate::kitchens::Kitchens;
 use crate::kitchens::session::Sessions;
 use crate::signals::ChangeSignals;
 use crate::signals::Tail;
 use crate::store::{self, Anchor, CHANGES_MAX, Error, Notification};
-use crate::token_cache::TokenCache;
 
 /// How long notifications are kept so that other instances can read them, in milliseconds.
 pub(crate) const CHANGES_KEEP_MS: u64 = 300_000;

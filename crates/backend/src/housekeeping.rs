@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep};
 use brigade_types::hours::DAY_MS;
 
 use crate::access::HOUR_MS;
-use crate::clock_doubt::ClockDoubt;
+use crate::clock::doubt::ClockDoubt;
 use crate::core::Core;
 use crate::feed::CHANGES_KEEP_MS;
 use crate::health::Priority;
@@ -35,7 +35,7 @@ pub struct Housekeeping {
 impl Housekeeping {
     /// Runs until the future is dropped.
     pub(crate) async fn keep_house(&self) {
-        tokio::join!(self.keep_pruning(), crate::backups::run(self.core.options(), &self.backups));
+        tokio::join!(self.keep_pruning(), crate::recovery::backups::run(self.core.options(), &self.backups));
     }
 
     async fn keep_pruning(&self) {

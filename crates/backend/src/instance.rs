@@ -13,7 +13,9 @@ use brigade_net::tls::Dialer;
 use brigade_web::webhook::Sender;
 
 use crate::access::Limits;
-use crate::clock_watch::ClockWatch;
+use crate::access::token_cache::TokenCache;
+use crate::access::tokens::Tokens;
+use crate::clock::clock_watch::ClockWatch;
 use crate::configuration::editor::Configurations;
 use crate::core::{Clock, Core};
 use crate::exchange::Exchange;
@@ -28,8 +30,6 @@ use crate::orders::{Orders, Routing};
 use crate::serverless::Serverless;
 use crate::signals::ChangeSignals;
 use crate::store::{Error, Store};
-use crate::token_cache::TokenCache;
-use crate::tokens::Tokens;
 
 /// Maximum number of event streams that can be open at the same time.
 const STREAMS_MAX: usize = 10_000;
@@ -201,7 +201,7 @@ impl Backend {
             () = self.exchange.share_bulletins() => {}
             () = Task::restartable("housekeeping", || self.housekeeping.keep_house()) => {}
             () = Task::restartable("webhooks", webhooks) => {}
-            () = Task::restartable("alerts", || crate::alerts::follow(self.clone())) => {}
+            () = Task::restartable("alerts", || crate::health::alerts::follow(self.clone())) => {}
             () = self.core.fail_on_dead_task() => {}
             () = Poller::new(self.exchange.clone(), &dialer).run() => {}
         }

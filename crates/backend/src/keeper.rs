@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout};
 
 use super::options::StartedPolicy;
 use super::store::{self, Error, Silence};
-use crate::clock_watch::ClockWatch;
+use crate::clock::clock_watch::ClockWatch;
 use crate::configuration::editor::Configurations;
 use crate::core::Core;
 use crate::feed::Feed;

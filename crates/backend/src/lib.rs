@@ -19,12 +19,8 @@
 #![cfg_attr(not(test), warn(clippy::disallowed_methods))]
 
 mod access;
-mod alerts;
 pub mod api;
-pub mod backups;
-mod chain_clock;
-mod clock_doubt;
-mod clock_watch;
+mod clock;
 pub mod configuration;
 mod core;
 pub mod declared;
@@ -35,20 +31,17 @@ mod housekeeping;
 pub mod import;
 mod input;
 mod instance;
-mod invitations;
 mod keeper;
 pub mod kitchens;
-pub mod machine;
 mod options;
 pub mod orders;
-mod recovery;
+pub mod recovery;
 mod serverless;
 mod signals;
 pub mod store;
-mod token_cache;
-mod tokens;
 
 pub use crate::core::Clock;
+pub use access::tokens::{NewToken, TokenError};
 pub use exchange::{ExchangeError, Waiting};
 pub use health::Overloaded;
 pub use input::{ReservedId, check_new_id};
@@ -58,4 +51,3 @@ pub use options::{BackupOptions, Options, StartedPolicy, contains_password};
 pub use orders::amendment::{ChangeError, OrderEdit};
 pub use orders::refusals::{CancelError, PlaceError};
 pub use store::Error;
-pub use tokens::{NewToken, TokenError};

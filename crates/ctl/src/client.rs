@@ -184,7 +184,7 @@ impl Client {
             Err(e) if e.is_connect() || e.is_builder() => return Ok(Reply::NotDone(cause(&e))),
             Err(e) => return Ok(Reply::Unknown(cause(&e))),
         };
-        super::zone::learn_zone(answer.headers());
+        crate::output::zone::learn_zone(answer.headers());
         let (status, not_applied) = (answer.status(), answer.headers().contains_key("brigade-not-applied"));
         let value = match answer.bytes().await {
             Ok(_) if status == StatusCode::NO_CONTENT => Some(Value::Null),

@@ -9,54 +9,19 @@
 #[macro_use(eprintln)]
 extern crate brigade_net;
 
-pub mod alarm;
-mod allergies;
-pub mod audit;
-pub mod backend;
-pub mod certs;
+pub mod access;
 mod client;
 pub mod cluster;
-mod collection;
 mod confirm;
 pub mod devices;
-pub mod drain;
-pub mod events;
-pub mod explain;
 mod failure;
-mod firmware_file;
-pub mod food_safety;
-mod format;
-pub mod holds;
-pub mod hours;
-pub mod imports;
-pub mod incidents;
-pub mod ingredients;
-pub mod invitations;
-mod item;
+pub mod health;
 mod json_file;
-pub mod label;
 pub mod menu;
-mod menu_confirmation;
-mod order_changes;
-mod order_names;
 pub mod orders;
-pub mod recipes;
-pub mod report;
-mod said;
-mod spreadsheet;
-mod spreadsheet_reading;
-pub mod status;
-pub mod table;
-pub mod time;
+pub mod output;
+pub mod reports;
 mod time_argument;
-mod timeline;
-pub mod token;
-pub mod tokens;
-pub mod top;
-mod typed_hours;
-pub mod upgrade;
-pub mod webhooks;
-pub mod zone;
 
 use std::io::Write;
 use std::path::PathBuf;
@@ -66,13 +31,13 @@ use serde_json::Value;
 
 use brigade_kitchen::text::escape_controls;
 
+pub use access::said::AuditArgs;
 pub use client::Client;
 pub use confirm::Confirm;
 pub use failure::{Failure, Refused, hint_for_connection};
-use format::span;
-pub use format::text;
-pub use said::AuditArgs;
-pub use time::time;
+use output::format::span;
+pub use output::format::text;
+pub use output::time::time;
 
 pub type Out<'a> = &'a mut (dyn Write + Send);
 

@@ -9,8 +9,8 @@ use tokio::time::{Instant, sleep};
 
 use brigade_api::kitchen::upkeep::{BackupRequestView, BackupsView, NodeUpkeepView};
 use brigade_controller::config::shared::select_inherited;
-use brigade_ctl::table::pairs;
-use brigade_ctl::time::format_wall;
+use brigade_ctl::output::table::pairs;
+use brigade_ctl::output::time::format_wall;
 use brigade_ctl::{Failure, Out, Session, parse, text};
 use brigade_net::exit::format_error;
 use brigade_replica::backup;

@@ -188,7 +188,7 @@ impl Args {
             title: None,
             time_zone,
             day_starts_at: SiteConfig::default().day_starts_at,
-            bake_ms_max: kitchen::ceiling::BAKE_MS_MAX,
+            bake_ms_max: kitchen::devices::ceiling::BAKE_MS_MAX,
             timers_ms: [timers.heartbeat_ms, timers.election_min_ms, timers.election_max_ms],
             round_trip_ms: 0,
             files: keys::issue_files(&dir, Recipient { kitchen, node: 1, addresses, secrets, is_witness: false })?,

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use brigade_api::kitchen::upkeep::BackupsView;
 use brigade_api::kitchen::upkeep::COPY_COMMAND;
-use brigade_backend::machine::{RecoveryKey, find_keys};
+use brigade_backend::recovery::machine::{RecoveryKey, find_keys};
 use brigade_controller::config::Config;
 use brigade_kitchen::text::escape_controls;
 use brigade_net::backup_copies::list_rclone_configurations;

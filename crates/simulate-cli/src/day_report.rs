@@ -63,7 +63,7 @@ pub fn print_report(args: &Args, scenario: &Scenario) -> Result<()> {
     file.list_notes().into_iter().chain(notes.into_iter().flatten()).for_each(|note| eprintln!("{note}"));
     let text = match args.json {
         true => format!("{:#}\n", serde_json::json!({ "report": report, "replay": replay })),
-        false => brigade_ctl::report::describe(&report, Some(&replay)),
+        false => brigade_ctl::reports::report::describe(&report, Some(&replay)),
     };
     if let Some(path) = &args.xlsx {
         report.summary.extend(replay.advice);

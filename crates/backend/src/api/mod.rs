@@ -4,43 +4,19 @@
 //! Each route is registered together with its OpenAPI description, so the two always match. The server sends
 //! tests/golden/backend_openapi.json, and a test fails if that file is outdated. Handlers only translate between HTTP and the backend.
 
-mod audit;
+pub(crate) mod access;
 mod describe;
 mod edge;
-mod erasure;
-mod escalations;
-mod exchange;
 mod extract;
-mod follow;
-mod groups;
-mod guard;
-mod guest;
 mod health;
-mod health_reports;
-mod import_groups;
-mod imports;
-mod items;
-mod kitchen_menus;
 mod kitchens;
-mod list;
-mod logs;
 mod menu;
-mod menu_document;
 mod orders;
-mod overview;
 mod page;
-mod priced;
 pub mod problems;
-mod refused_imports;
-mod requester;
-mod rollouts;
+pub(crate) mod reports;
 mod schemas;
-mod settings;
-mod signatures;
-mod tokens;
-mod upgrades;
 mod views;
-mod webhooks;
 
 use std::sync::Arc;
 
@@ -54,8 +30,8 @@ use brigade_web::{routes, select_description};
 use super::Backend;
 use problems::{Kind, Problem};
 
+pub use access::tokens::describe_tokens;
 pub use describe::describe_api;
-pub use tokens::describe_tokens;
 
 /// Maximum size of a request body, in bytes. This is enough for a kitchen's `exchange` request with the maximum number of outcomes and log
 /// lines, unless those entries are unusually long.
@@ -67,9 +43,9 @@ impl Backend {
     /// Builds the router with all routes.
     pub fn router(&self) -> Router {
         let (router, outline) = routes::<false>().split_for_parts();
-        let actions = Arc::new(requester::Actions::read(DOCUMENT, &outline));
+        let actions = Arc::new(access::requester::Actions::read(DOCUMENT, &outline));
         router
-            .route_layer(middleware::from_fn_with_state((self.clone(), actions), guard::guard))
+            .route_layer(middleware::from_fn_with_state((self.clone(), actions), access::guard::guard))
             .route(
                 "/openapi.json",
                 axum::routing::get(|RawQuery(query)| {
@@ -86,55 +62,55 @@ impl Backend {
 
 fn routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Backend> {
     OpenApiRouter::new()
-        .routes(routes!(orders::place, orders::show, items::edit, orders::withdraw))
-        .routes(routes!(orders::create, list::list))
-        .routes(routes!(list::export))
+        .routes(routes!(orders::place, orders::show, orders::items::edit, orders::withdraw))
+        .routes(routes!(orders::create, orders::list::list))
+        .routes(routes!(orders::list::export))
         .routes(routes!(orders::cancel))
-        .routes(routes!(items::replace_items))
+        .routes(routes!(orders::items::replace_items))
         .routes(routes!(orders::history))
-        .routes(routes!(guest::issue_link))
-        .routes(routes!(guest::show))
+        .routes(routes!(orders::guest::issue_link))
+        .routes(routes!(orders::guest::show))
         .routes(routes!(orders::decide))
-        .routes(routes!(erasure::erase))
-        .routes(routes!(follow::events))
+        .routes(routes!(orders::erasure::erase))
+        .routes(routes!(orders::follow::events))
         .routes(routes!(orders::quote))
-        .routes(routes!(imports::import))
-        .routes(routes!(imports::export))
-        .routes(routes!(refused_imports::list))
-        .routes(routes!(refused_imports::show, refused_imports::remove))
-        .routes(routes!(refused_imports::retry))
-        .routes(routes!(import_groups::list, import_groups::answer))
+        .routes(routes!(orders::imports::import))
+        .routes(routes!(orders::imports::export))
+        .routes(routes!(orders::refused_imports::list))
+        .routes(routes!(orders::refused_imports::show, orders::refused_imports::remove))
+        .routes(routes!(orders::refused_imports::retry))
+        .routes(routes!(orders::import_groups::list, orders::import_groups::answer))
         .routes(routes!(menu::show))
-        .merge(menu_document::routes::<IS_DESCRIBED>())
-        .routes(routes!(overview::show))
-        .routes(routes!(health_reports::list))
-        .routes(routes!(upgrades::finish))
+        .merge(menu::document::routes::<IS_DESCRIBED>())
+        .routes(routes!(reports::overview::show))
+        .routes(routes!(health::health_reports::list))
+        .routes(routes!(kitchens::upgrades::finish))
         .routes(routes!(kitchens::list))
         .routes(routes!(kitchens::put, kitchens::change, kitchens::show, kitchens::retire))
         .routes(routes!(kitchens::renew_token))
         .routes(routes!(kitchens::connect))
-        .routes(routes!(exchange::exchange))
-        .routes(routes!(kitchen_menus::show, kitchen_menus::put))
-        .routes(routes!(settings::show, settings::put))
-        .routes(routes!(settings::show_for, settings::put_for))
-        .routes(routes!(rollouts::preview))
-        .routes(routes!(rollouts::list))
-        .routes(routes!(rollouts::put, rollouts::show))
-        .routes(routes!(rollouts::preview_steps))
-        .routes(routes!(rollouts::release))
-        .routes(routes!(rollouts::roll_back))
-        .routes(routes!(logs::list))
-        .routes(routes!(escalations::list))
-        .routes(routes!(escalations::acknowledge))
-        .routes(routes!(overview::statistics))
-        .routes(routes!(tokens::list, tokens::add))
-        .routes(routes!(tokens::revoke))
-        .routes(routes!(webhooks::list))
-        .routes(routes!(webhooks::put, webhooks::remove))
-        .routes(routes!(webhooks::list_deliveries))
-        .routes(routes!(webhooks::redeliver))
-        .routes(routes!(webhooks::test_alerts))
-        .routes(routes!(audit::list))
+        .routes(routes!(kitchens::exchange::exchange))
+        .routes(routes!(menu::kitchen_menus::show, menu::kitchen_menus::put))
+        .routes(routes!(menu::settings::show, menu::settings::put))
+        .routes(routes!(menu::settings::show_for, menu::settings::put_for))
+        .routes(routes!(menu::rollouts::preview))
+        .routes(routes!(menu::rollouts::list))
+        .routes(routes!(menu::rollouts::put, menu::rollouts::show))
+        .routes(routes!(menu::rollouts::preview_steps))
+        .routes(routes!(menu::rollouts::release))
+        .routes(routes!(menu::rollouts::roll_back))
+        .routes(routes!(reports::logs::list))
+        .routes(routes!(kitchens::escalations::list))
+        .routes(routes!(kitchens::escalations::acknowledge))
+        .routes(routes!(reports::overview::statistics))
+        .routes(routes!(access::tokens::list, access::tokens::add))
+        .routes(routes!(access::tokens::revoke))
+        .routes(routes!(access::webhooks::list))
+        .routes(routes!(access::webhooks::put, access::webhooks::remove))
+        .routes(routes!(access::webhooks::list_deliveries))
+        .routes(routes!(access::webhooks::redeliver))
+        .routes(routes!(access::webhooks::test_alerts))
+        .routes(routes!(access::audit::list))
         .routes(routes!(health::tick))
         .routes(routes!(health::livez))
         .routes(routes!(health::readyz))

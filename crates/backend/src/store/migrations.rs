@@ -4,7 +4,7 @@ use sqlx::migrate::{Migration, MigrationType, Migrator};
 use sqlx::{AnyConnection, AnyPool, AssertSqlSafe, SqlSafeStr};
 
 use super::Error;
-use super::tokens::FIRST_RELEASE;
+use super::access::tokens::FIRST_RELEASE;
 
 /// Schema migrations, in order. Never edit a migration that has been released.
 const MIGRATIONS: [(&str, &str); 12] = [

@@ -3,48 +3,19 @@
 //! Every write is a job that runs inside a transaction (`Store::write`). Two mechanisms keep multiple backend instances consistent:
 //! compare-and-set on revision numbers, and a lock on the kitchen's row. This module makes no decisions about orders.
 
-mod alerts;
-mod audit;
-mod backlog;
-mod backup;
-mod backup_contents;
+pub(crate) mod access;
 mod bulletins;
 mod changes;
-mod claims;
-mod configurations;
-mod deliveries;
-mod early_cancellations;
-mod erasures;
+pub(crate) mod connection;
 mod error;
-mod escalations;
-mod file;
-mod history;
-mod import_groups;
-mod kitchen_days;
-mod kitchen_menus;
 mod kitchens;
-mod late_edits;
-mod ledger;
-mod log_batches;
-mod logs;
+pub(crate) mod menu;
 mod migrations;
-mod order_lists;
 mod orders;
-mod pool;
-mod postgres;
-mod profiles;
 mod recovery;
-mod refused_imports;
-mod renewal;
+pub(crate) mod reports;
 mod retention;
-mod revisions;
-mod rollouts;
 mod selection;
-mod tallies;
-mod tokens;
-mod upgrades;
-mod webhooks;
-mod writer;
 
 use std::time::Duration;
 
@@ -53,63 +24,67 @@ use sqlx::any::{AnyPoolOptions, AnyRow};
 use sqlx::{AnyConnection, AnyPool, Executor, Row};
 
 use super::options::Options;
-use backlog::Backlog;
-use pool::Pool;
-use postgres::Postgres;
+use connection::backlog::Backlog;
+use connection::pool::Pool;
+use connection::postgres::Postgres;
 
-pub use audit::{AuditEntry, AuditFilter, AuditRow, add_audit};
-pub use backup::{BackupError, back_up, restore, restore_at};
+pub use access::audit::{AuditEntry, AuditFilter, AuditRow, add_audit};
+pub use access::deliveries::{expire_deliveries, prune_deliveries, redeliver};
+pub use access::tokens::{
+    Holder, Role, TokenRow, add_token, record_use, remove_token, remove_tokens, take_token, token_in,
+};
+pub use access::webhooks::remove_webhook;
 pub use changes::{REVOCATION, prune_changes};
-pub use claims::{Claim, claim, renew_claims};
-pub use configurations::{StoredConfiguration, put_configuration};
-pub use deliveries::{expire_deliveries, prune_deliveries, redeliver};
-pub use early_cancellations::{add_early_cancellation, find_early_cancellation};
 pub use error::Error;
-pub use escalations::{Escalation, acknowledge, add_escalation};
-pub use history::HistoryRow;
+pub use kitchens::claims::{Claim, claim, renew_claims};
+pub use kitchens::escalations::{Escalation, acknowledge, add_escalation};
 pub(crate) use kitchens::replace_report;
+pub(crate) use kitchens::upgrades::{end_switch_order, order_switches};
 pub use kitchens::{Beat, KitchenRow, Mode, Registration, increment_beat, lock_at_beat, put_kitchen, retire_kitchen};
-pub use logs::{LogFilter, StoredLine, add_logs};
-pub use order_lists::OrderFilter;
+pub use menu::configurations::{StoredConfiguration, put_configuration};
+pub use orders::early_cancellations::{add_early_cancellation, find_early_cancellation};
+pub use orders::history::HistoryRow;
+pub use orders::lists::OrderFilter;
 pub use orders::{
     Change, NewOrder, OrderRow, amend_order, change_order, insert_order, list_open_orders, lock_order, order_in,
 };
-pub use tokens::{Holder, Role, TokenRow, add_token, record_use, remove_token, remove_tokens, take_token, token_in};
-pub(crate) use upgrades::{end_switch_order, order_switches};
-pub use webhooks::remove_webhook;
+pub use recovery::backup::{BackupError, back_up, restore, restore_at};
+pub use reports::logs::{LogFilter, StoredLine, add_logs};
 
-pub(crate) use alerts::record_alert;
-pub(crate) use backup::{locate_database, verify_backup};
-pub(crate) use backup_contents::{describe_file, read_sealed_machine};
+pub(crate) use access::alerts::record_alert;
+pub(crate) use access::webhooks::put_webhook;
 pub(crate) use bulletins::{add_bulletin, prune_bulletins};
 pub(crate) use changes::{Anchor, CHANGES_MAX, Notification, RECOVERY, UNHEARD, note_kitchen};
-pub(crate) use configurations::{
+pub(crate) use kitchens::StoredReport;
+pub(crate) use kitchens::escalations::{EscalationFilter, IMPORTS, add_own_escalation};
+pub(crate) use kitchens::ledger::{Ledger, ReportRow, Silence, open_ledger, save_ledger, sight_kitchens};
+pub(crate) use kitchens::profiles::{profiles_in, put_area, put_groups};
+pub(crate) use kitchens::renewal::Renewal;
+pub(crate) use kitchens::{kitchen_in, lock_kitchen, rename_kitchen};
+pub(crate) use menu::configurations::{
     configuration_in, group_scope, lock_configurations, raise_group_version, write_configuration,
 };
-pub(crate) use erasures::{Erasures, erase_on_request, save_erasures};
-pub(crate) use escalations::{EscalationFilter, IMPORTS, add_own_escalation};
-pub(crate) use history::{knows_assignment, knows_start};
-pub(crate) use import_groups::{GroupRow, put_import_group, remove_import_group};
-pub(crate) use kitchen_days::{is_code, put_kitchen_days};
-pub(crate) use kitchen_menus::{MenuStamp, put_kitchen_menu};
-pub(crate) use kitchens::StoredReport;
-pub(crate) use kitchens::{kitchen_in, lock_kitchen, rename_kitchen};
-pub(crate) use late_edits::{ActiveOrders, list_active_orders, list_edited_ready_orders};
-pub(crate) use ledger::{Ledger, ReportRow, Silence, open_ledger, save_ledger, sight_kitchens};
+pub(crate) use menu::kitchen_menus::{MenuStamp, put_kitchen_menu};
+pub(crate) use menu::rollouts::{list_unfinished_rollouts, put_rollout, rollout_in};
+pub(crate) use orders::erasures::{Erasures, erase_on_request, save_erasures};
+pub(crate) use orders::history::{knows_assignment, knows_start};
+pub(crate) use orders::import_groups::{GroupRow, put_import_group, remove_import_group};
+pub(crate) use orders::late_edits::{ActiveOrders, list_active_orders, list_edited_ready_orders};
+pub(crate) use orders::refused_imports::{
+    RefusedImport, delete_old_imports, keep_refused_import, remove_refused_import,
+};
 pub(crate) use orders::{
     add_order, change_own_order, claim_order, note_import, save_amendment, save_failure, save_placed_wall, save_returns,
 };
-pub(crate) use profiles::{profiles_in, put_area, put_groups};
+pub(crate) use recovery::backup::{locate_database, verify_backup};
+pub(crate) use recovery::backup_contents::{describe_file, read_sealed_machine};
 pub(crate) use recovery::{
     BackendState, Hold, SKEW_MS_MAX, begin_recovery, create_receipt_key, end_hold, find_open_recovery, hold_starts,
     is_last_recovery, raise_version_floor, read_hold, state_in,
 };
-pub(crate) use refused_imports::{RefusedImport, delete_old_imports, keep_refused_import, remove_refused_import};
-pub(crate) use renewal::Renewal;
+pub(crate) use reports::kitchen_days::{is_code, put_kitchen_days};
+pub(crate) use reports::tallies::{Tally, add_tally, prune_tallies};
 pub(crate) use retention::{delete_old_logs, delete_old_orders, erase_guests, merge_counts};
-pub(crate) use rollouts::{list_unfinished_rollouts, put_rollout, rollout_in};
-pub(crate) use tallies::{Tally, add_tally, prune_tallies};
-pub(crate) use webhooks::put_webhook;
 
 /// A connection inside a transaction.
 pub type Connection = AnyConnection;
@@ -131,7 +106,7 @@ pub struct Store {
 enum Write {
     /// A single writer task that commits several jobs in one transaction. Grouping pays off because the fsync takes longer than all the
     /// statements combined.
-    Grouped(writer::Writer),
+    Grouped(connection::writer::Writer),
     /// A connection pool. PostgreSQL has its own group commit.
     Pool(Postgres),
 }
@@ -146,7 +121,7 @@ impl Store {
             return Ok(Self { read: postgres.pool.clone(), write: Write::Pool(postgres), backlog });
         }
         let url = with_mode(&options.database);
-        let write = Write::Grouped(writer::Writer::start(open_sqlite(&url).await?, timeout));
+        let write = Write::Grouped(connection::writer::Writer::start(open_sqlite(&url).await?, timeout));
         Ok(Self { read: Pool::new(&url, PRAGMAS.to_owned(), SQLITE_READERS, timeout, backlog.clone()), write, backlog })
     }
 
@@ -220,13 +195,13 @@ impl Store {
 
 /// Opens and migrates a SQLite file. Returns its connection for writing.
 async fn open_sqlite(url: &str) -> Result<AnyPool, Error> {
-    file::make_private(url).map_err(Error::open)?;
+    recovery::file::make_private(url).map_err(Error::open)?;
     let one = AnyPoolOptions::new()
         .max_connections(1)
         .after_connect(|connection, _| Box::pin(async move { connection.execute(PRAGMAS).await.map(drop) }));
     let one = one.connect(url).await.map_err(Error::open)?;
     if let Some(schema) = migrations::find_outdated_schema(&one).await? {
-        file::back_up(url, schema).await?;
+        recovery::file::back_up(url, schema).await?;
     }
     migrations::migrate(&mut *one.acquire().await?).await?;
     Ok(one)

@@ -2,9 +2,9 @@
 
 use sqlx::{AnyConnection, AssertSqlSafe};
 
-use super::late_edits::forget_order;
-use super::log_batches::delete_old_batches;
+use super::orders::late_edits::forget_order;
 use super::orders::order_of;
+use super::reports::log_batches::delete_old_batches;
 use super::{Error, int, number, text};
 
 const ORDERS_MAX: usize = 200;
@@ -26,7 +26,7 @@ pub(crate) async fn erase_guests(connection: &mut AnyConnection, before_wall: u6
     let sql = format!("SELECT * FROM orders WHERE has_guest = 1 AND {}", select_closed());
     let rows = sqlx::query(AssertSqlSafe(sql)).bind(int(before_wall)).fetch_all(&mut *connection).await?;
     for row in &rows {
-        super::erasures::remove_guest(connection, &mut order_of(row)?).await?;
+        super::orders::erasures::remove_guest(connection, &mut order_of(row)?).await?;
     }
     Ok(rows.len() == ORDERS_MAX)
 }

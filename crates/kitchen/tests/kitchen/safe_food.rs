@@ -8,7 +8,7 @@ use brigade_kitchen::recipe::Gate;
 use brigade_kitchen::work::disputes::Claim;
 use brigade_kitchen::{
     Action, Ages, Attempt, Command, Decision, Directive, DiscardReason, Mode, Op, OrderStatus, PizzaState as S,
-    Question, Recipe, Refusal, Reply, Report, TaskState,
+    Question, Recipe, Refusal, Reply, Report,
 };
 
 use crate::line::{Line, quick};

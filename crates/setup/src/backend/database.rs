@@ -36,7 +36,7 @@ pub fn refuse_second_database(options: &Options, config: Option<&Path>) -> Resul
 
 pub async fn back_up(options: &Options, file: &Path) -> Result<()> {
     store::back_up(options, file).await?;
-    let has_keys = brigade_backend::backups::inspect(file).await?.sealed_machine.is_some();
+    let has_keys = brigade_backend::recovery::backups::inspect(file).await?.sealed_machine.is_some();
     println!("Backed up the database to {}", file.display());
     if has_keys {
         println!("It includes the keys and the settings, which the recovery key opens: see `brigade recovery-sheet`.");

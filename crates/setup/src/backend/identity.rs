@@ -4,7 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use brigade_backend::Options;
-use brigade_backend::machine::find_keys;
+use brigade_backend::recovery::machine::find_keys;
 use brigade_net::address::{RECONNECT_ADVICE, find_current, is_movable, parse_movable, replace_host, wait_for_move};
 use brigade_net::discovery::Group;
 use brigade_net::tls::authority::Authority;

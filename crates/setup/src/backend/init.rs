@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 
 use brigade_backend::Options;
-use brigade_backend::machine::RecoveryKey;
+use brigade_backend::recovery::machine::RecoveryKey;
 use brigade_net::discovery::Group;
 use brigade_net::exit::exit_code;
 use brigade_net::files;

@@ -7,8 +7,9 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail, ensure};
 use tokio::time::{Instant, sleep};
 
-use brigade_backend::machine::{Machine, RecoveryKey, find_keys, list_files};
-use brigade_backend::{Options, backups, store};
+use brigade_backend::recovery::backups;
+use brigade_backend::recovery::machine::{Machine, RecoveryKey, find_keys, list_files};
+use brigade_backend::{Options, store};
 use brigade_net::backups::Status;
 use brigade_net::tls::pinning::format_fingerprint;
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 
-use brigade_backend::machine::{Machine, RecoveryKey, list_files};
+use brigade_backend::recovery::machine::{Machine, RecoveryKey, list_files};
 use brigade_backend::{Options, store};
 use brigade_net::address::parse_movable;
 use brigade_net::files;

@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 use brigade_api::kitchen::cluster::ClusterView;
 use brigade_api::rfc3339;
 use brigade_ctl::cluster::members;
-use brigade_ctl::table::pairs;
+use brigade_ctl::output::table::pairs;
 use brigade_ctl::{Client, Failure, Out, Session, parse, text};
 
 /// Timeout for each request.

@@ -3,8 +3,9 @@
 use std::path::Path;
 
 use brigade_api::kitchen::upkeep::BackupsView;
-use brigade_backend::machine::{RecoveryKey, find_keys};
-use brigade_backend::{Options, backups};
+use brigade_backend::Options;
+use brigade_backend::recovery::backups;
+use brigade_backend::recovery::machine::{RecoveryKey, find_keys};
 use brigade_controller::config::Config;
 use brigade_net::backup_copies::Copies;
 use brigade_net::backups::{Status, mounts};

@@ -16,7 +16,7 @@ use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
 
 use brigade_controller::config::{BrokerUser, Config};
-use brigade_ctl::table::pairs;
+use brigade_ctl::output::table::pairs;
 use brigade_ctl::{Failure, Out, Session, text};
 use brigade_net::{files, secret};
 use brigade_protocol::{DeviceId, Id, Lane};

@@ -7,7 +7,7 @@ use jiff::civil::Time;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use brigade_ctl::token;
+use brigade_ctl::access::token;
 use brigade_kitchen::Recipe;
 use brigade_net::tls::Dialer;
 use brigade_simulate::LinePlan;

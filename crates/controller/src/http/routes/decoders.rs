@@ -15,12 +15,12 @@ use brigade_kitchen::recipe::built_in_menu;
 use brigade_web::Fault;
 use brigade_web::extract::{parse_json as parse, parse_json_or_default as parse_or_default, query as parse_query};
 
+use super::access::tokens::NewTokenBody;
 use super::devices;
-use super::events;
-use super::incidents;
-use super::list;
+use super::devices::incidents;
 use super::orders::NewOrderBody;
-use super::tokens::NewTokenBody;
+use super::orders::list;
+use super::reports::events;
 use crate::http::access::Caller;
 use crate::http::extract::Plain;
 use crate::http::problems::{Kind, Problem};

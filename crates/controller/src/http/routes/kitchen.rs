@@ -6,7 +6,7 @@ use brigade_api::fields::Extensible::Known;
 use brigade_api::kitchen::hold::ZoneBody;
 use brigade_kitchen::{Command, Kitchen, Millis, Role};
 
-use super::overrides::{OverrideBody, build_override_context};
+use super::devices::overrides::{OverrideBody, build_override_context};
 use crate::headline::find_backend_problem;
 use crate::http::access::Caller;
 use crate::http::answer::Answer;
