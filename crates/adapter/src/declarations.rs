@@ -26,12 +26,12 @@ pub(super) struct Declarations {
 }
 
 impl Declarations {
-    pub fn with_home(home: bool) -> Self {
+    pub(crate) fn with_home(home: bool) -> Self {
         Self { home, ..Self::default() }
     }
 
     /// Takes the declarations out of a `[[device]]` table.
-    pub fn extract(device: &mut Spanned<DeValue<'_>>) -> Result<Self, toml::de::Error> {
+    pub(crate) fn extract(device: &mut Spanned<DeValue<'_>>) -> Result<Self, toml::de::Error> {
         let mut own = DeTable::new();
         if let DeValue::Table(table) = device.get_mut() {
             own.extend(KEYS.into_iter().filter_map(|key| table.remove_entry(key)));
@@ -45,7 +45,7 @@ impl Declarations {
     }
 
     /// Adds `home` to a robot's facts if it is declared.
-    pub fn declare(self, id: &DeviceId, facts: Facts) -> Result<Facts, Error> {
+    pub(crate) fn declare(self, id: &DeviceId, facts: Facts) -> Result<Facts, Error> {
         let reject = |why: &str| Err(Error::Config(format!("device {id}: {why}")));
         let typ_ms = self.typ_ms.unwrap_or(TYPICAL_MS);
         let max_ms = self.max_ms.unwrap_or(default_max_ms(Action::Unload));

@@ -15,7 +15,7 @@ const LISTENING_TIME: Duration = Duration::from_millis(500);
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Waits until a broker is reachable. Returns the name of the kitchen that uses it, or None if no controller has used the broker.
-pub async fn discover_kitchen(brokers: &[String]) -> Result<Option<Id>, Error> {
+pub(crate) async fn discover_kitchen(brokers: &[String]) -> Result<Option<Id>, Error> {
     let dialer =
         Dialer::for_urls(brokers.iter().map(String::as_str), None).map_err(|error| Error::Config(error.to_string()))?;
     for broker in brokers.iter().cycle() {

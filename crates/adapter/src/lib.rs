@@ -7,6 +7,7 @@
 //! A task passes from the session (`device`) to its lane's `worker`, which calls the machine through a `driver`. Results return through the
 //! `panel`.
 
+#![warn(unreachable_pub)]
 #![cfg_attr(not(test), warn(clippy::disallowed_methods))]
 
 // Unlike the standard macros, these don't panic if the reader has gone.
@@ -48,8 +49,8 @@ use std::path::PathBuf;
 use brigade_protocol::DeviceId;
 
 pub use config::{Cell, Machine};
-pub use discovery::discover_kitchen;
-pub use driver::send_last_stop;
+pub(crate) use discovery::discover_kitchen;
+pub(crate) use driver::send_last_stop;
 
 /// An error that occurred while starting or stopping the adapter.
 #[derive(Debug, thiserror::Error)]

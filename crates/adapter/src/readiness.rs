@@ -26,7 +26,7 @@ pub(super) enum Readiness {
 
 impl Readiness {
     /// Judges the machine alone, whether or not it has a kitchen.
-    pub fn of_machine(panel: &Panel) -> Self {
+    pub(crate) fn of_machine(panel: &Panel) -> Self {
         if let Some(fault) = panel.find_fault() {
             return Self::Failing(format!("{}: {}", fault.code, fault.detail));
         }
@@ -43,13 +43,13 @@ impl Readiness {
     }
 
     /// Reads the state of the device with this directory. Returns None if no adapter has reported one, or if that adapter has ended.
-    pub fn read(dir: &Path) -> Option<Self> {
+    pub(crate) fn read(dir: &Path) -> Option<Self> {
         let readiness = serde_json::from_slice(&std::fs::read(dir.join(FILE)).ok()?).ok()?;
         try_lock_device(dir).ok()?.is_none().then_some(readiness)
     }
 
     /// Removes the report of an earlier adapter.
-    pub fn forget(dir: &Path) {
+    pub(crate) fn forget(dir: &Path) {
         let _ = std::fs::remove_file(dir.join(FILE));
     }
 }

@@ -41,30 +41,30 @@ struct Reading {
 }
 
 impl Position {
-    pub fn new(declared: Declarations) -> Self {
+    pub(crate) fn new(declared: Declarations) -> Self {
         Self { stop_retreats: declared.stop_retreats, has_home: declared.home, reading: watch::Sender::default() }
     }
 
     /// Returns None if the machine has sent no reading since it last moved.
-    pub fn read_clear(&self) -> Option<bool> {
+    pub(crate) fn read_clear(&self) -> Option<bool> {
         self.reading.borrow().is_clear
     }
 
     /// Drops a reading from inside a place, because a task that succeeds ends outside.
-    pub fn note_success(&self) {
+    pub(crate) fn note_success(&self) {
         self.reading.send_modify(|reading| reading.is_clear = reading.is_clear.filter(|is_clear| *is_clear));
     }
 
-    pub fn note_motion(&self) {
+    pub(crate) fn note_motion(&self) {
         self.reading.send_modify(|reading| reading.is_clear = None);
     }
 
-    pub fn count_stops(&self) -> u64 {
+    pub(crate) fn count_stops(&self) -> u64 {
         self.reading.borrow().stops
     }
 
     /// `stops` is the count from when the status was requested. A status from before the last stop is stale.
-    pub fn note_status(&self, status: &Message, stops: u64) {
+    pub(crate) fn note_status(&self, status: &Message, stops: u64) {
         self.reading.send_modify(|reading| {
             reading.has_sensor |= status.clear.is_some();
             if status.mode.is_some() || status.estop.is_some() {
@@ -79,7 +79,7 @@ impl Position {
     }
 
     /// Drops all earlier readings, because the arm may have coasted into a place since.
-    pub fn note_stop(&self, response: &Message) {
+    pub(crate) fn note_stop(&self, response: &Message) {
         self.reading.send_modify(|reading| {
             reading.stops += 1;
             reading.is_clear = response.clear.or(self.stop_retreats.then_some(true));
@@ -87,7 +87,7 @@ impl Position {
     }
 
     /// Waits briefly for the first reading since the last stop, if the machine has sent any before.
-    pub async fn await_reading(&self) {
+    pub(crate) async fn await_reading(&self) {
         let mut readings = self.reading.subscribe();
         let next = readings.wait_for(|reading| {
             let knows_switches = reading.switches_read_at.is_none_or(|stops| stops == reading.stops);

@@ -20,12 +20,12 @@ pub(crate) struct Search {
 }
 
 impl Search {
-    pub fn new(grant: &DevicesGrant, dir: &Path) -> Self {
+    pub(crate) fn new(grant: &DevicesGrant, dir: &Path) -> Self {
         let brokers = grant.brokers.iter().filter(|url| url.starts_with("mqtts://") && parse_movable(url).is_some());
         Self { group: Group::of_kitchen(&grant.kitchen), brokers: brokers.cloned().collect(), dir: dir.to_owned() }
     }
 
-    pub async fn run(&self, directory: &Directory) -> ! {
+    pub(crate) async fn run(&self, directory: &Directory) -> ! {
         loop {
             tokio::time::sleep(CHECK_INTERVAL).await;
             if directory.take_search_request() && !self.brokers.is_empty() {

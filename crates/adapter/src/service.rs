@@ -41,7 +41,7 @@ pub(crate) struct Start {
 }
 
 impl Start {
-    pub fn of_this_process() -> io::Result<Self> {
+    pub(crate) fn of_this_process() -> io::Result<Self> {
         let words = std::env::args_os()
             .skip(1)
             .map(|word| word.into_string().map_err(|_| io::Error::other("an option is not UTF-8")));
@@ -52,13 +52,13 @@ impl Start {
         Ok(Self { words, dir: std::env::current_dir()?, variables: variables.collect() })
     }
 
-    pub fn save(&self, name: &str, state_dir: &Path) -> io::Result<()> {
+    pub(crate) fn save(&self, name: &str, state_dir: &Path) -> io::Result<()> {
         files::create_private_directory(&state_dir.join(STARTS))?;
         files::replace(&locate_start(name, state_dir), serde_json::to_vec(self)?, files::PRIVATE)
     }
 
     /// Returns the start with this name, and the state directory that has it.
-    pub fn load(name: &str, state_dir: Option<&Path>) -> Result<(Self, PathBuf)> {
+    pub(crate) fn load(name: &str, state_dir: Option<&Path>) -> Result<(Self, PathBuf)> {
         let found = list_state_dirs(state_dir).into_iter().find(|dir| locate_start(name, dir).exists());
         let cure = if is_hidden() { "run this command as root" } else { "use --join CODE" };
         let dir = found.with_context(|| format!("no device {name} has been paired on this machine: {cure}"))?;
@@ -86,7 +86,7 @@ pub(crate) fn is_hidden() -> bool {
 }
 
 /// Returns the systemd units of this machine's devices.
-pub fn list_units() -> Vec<String> {
+pub(crate) fn list_units() -> Vec<String> {
     let starts = std::fs::read_dir(Path::new(SYSTEM_STATE).join(STARTS)).into_iter().flatten().flatten();
     starts.filter_map(|entry| Some(name_unit(entry.file_name().to_str()?.strip_suffix(".json")?))).collect()
 }

@@ -25,12 +25,12 @@ pub(super) struct Upgrade {
 }
 
 impl Upgrade {
-    pub fn of_this_process() -> io::Result<Self> {
+    pub(crate) fn of_this_process() -> io::Result<Self> {
         Ok(Self { program: Program::of_this_process()?, is_due: AtomicBool::new(false) })
     }
 
     /// Cancels `shutdown` once there is a new program that runs, and all devices have a pause.
-    pub async fn shut_down_in_pause(&self, panels: &[&Panel], shutdown: &CancellationToken) {
+    pub(crate) async fn shut_down_in_pause(&self, panels: &[&Panel], shutdown: &CancellationToken) {
         let mut pause_at = Instant::now();
         let mut is_installed = false;
         let mut trial_at = Instant::now();
@@ -56,7 +56,7 @@ impl Upgrade {
     }
 
     /// Replaces this process with the new program, if that was the reason for the shutdown.
-    pub fn restart_if_due(&self) -> io::Result<()> {
+    pub(crate) fn restart_if_due(&self) -> io::Result<()> {
         if !self.is_due.load(Ordering::Relaxed) {
             return Ok(());
         }

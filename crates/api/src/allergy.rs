@@ -179,7 +179,7 @@ impl From<Avoided> for Vec<String> {
 
 /// The schema of an entry in `avoid_allergens`.
 #[non_exhaustive]
-pub struct AvoidedWord;
+pub(crate) struct AvoidedWord;
 
 impl utoipa::PartialSchema for AvoidedWord {
     fn schema() -> utoipa::openapi::RefOr<utoipa::openapi::Schema> {

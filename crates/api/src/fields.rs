@@ -31,6 +31,8 @@ impl<T> Extensible<T> {
 }
 
 /// Reads a field for which null has a meaning. With `#[serde(default)]`, an omitted field is `None`, and null is `Some(None)`.
-pub fn read_nullable<'de, T: Deserialize<'de>, D: Deserializer<'de>>(input: D) -> Result<Option<Option<T>>, D::Error> {
+pub(crate) fn read_nullable<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
+    input: D,
+) -> Result<Option<Option<T>>, D::Error> {
     Option::deserialize(input).map(Some)
 }

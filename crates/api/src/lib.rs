@@ -4,6 +4,8 @@
 //! A client can read the responses of the previous release and of later ones. Unknown fields are ignored, and enumerated values are plain
 //! strings. A field that is added to a response must therefore be an `Option`, or have `#[serde(default)]`.
 
+#![warn(unreachable_pub)]
+
 pub mod allergy;
 pub mod backend;
 mod field_error;

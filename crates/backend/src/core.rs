@@ -32,42 +32,42 @@ pub(crate) struct Core {
 }
 
 impl Core {
-    pub fn new(options: Options, store: Store, clock: Clock, wall_clock: Clock) -> Self {
+    pub(crate) fn new(options: Options, store: Store, clock: Clock, wall_clock: Clock) -> Self {
         let (chain_clock, hold_seen, state, pulses, overload) = Default::default();
         Self { options, store, clock, wall_clock, chain_clock, hold_seen, state, pulses, overload }
     }
 
-    pub fn options(&self) -> &Options {
+    pub(crate) fn options(&self) -> &Options {
         &self.options
     }
 
-    pub fn store(&self) -> &Store {
+    pub(crate) fn store(&self) -> &Store {
         &self.store
     }
 
     /// Returns the monotonic time, and the wall-clock time on which the chain agrees.
-    pub fn now(&self) -> Now {
+    pub(crate) fn now(&self) -> Now {
         let mut chain_clock = self.chain_clock.lock();
         let machine = self.read_machine_clocks();
         Now { wall: chain_clock.correct(machine), ..machine }
     }
 
-    pub fn read_machine_clocks(&self) -> Now {
+    pub(crate) fn read_machine_clocks(&self) -> Now {
         Now { ms: (self.clock)(), wall: (self.wall_clock)() }
     }
 
     /// A serverless instance ignores the kitchens' clocks, because its monotonic clock may stop between requests.
-    pub fn note_kitchen_clock(&self, kitchen: &Id, wall: u64, has_sole_kitchen: bool) {
+    pub(crate) fn note_kitchen_clock(&self, kitchen: &Id, wall: u64, has_sole_kitchen: bool) {
         if !self.options.serverless {
             self.chain_clock.lock().note_kitchen(kitchen, wall, (self.clock)(), has_sole_kitchen);
         }
     }
 
-    pub fn is_time_disputed(&self) -> bool {
+    pub(crate) fn is_time_disputed(&self) -> bool {
         self.chain_clock.lock().is_disputed()
     }
 
-    pub fn list_wrong_clocks(&self) -> Vec<WrongClock> {
+    pub(crate) fn list_wrong_clocks(&self) -> Vec<WrongClock> {
         self.chain_clock.lock().list_wrong_clocks(self.read_machine_clocks())
     }
 }

@@ -16,7 +16,7 @@ pub fn check_new_id(id: &Id) -> Result<(), ReservedId> {
 }
 
 /// Replaces control characters with spaces, and truncates the text.
-pub fn make_printable(text: &str, characters_max: usize) -> String {
+pub(crate) fn make_printable(text: &str, characters_max: usize) -> String {
     text.chars().take(characters_max).map(|c| if is_control(c) { ' ' } else { c }).collect()
 }
 

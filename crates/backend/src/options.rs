@@ -271,7 +271,7 @@ impl Options {
 
     /// Returns how long a kitchen's long poll may wait. The poll must end before the kitchen would be considered unreachable, and early
     /// enough for the kitchen to renew its lease.
-    pub fn wait_ms_max(&self) -> Millis {
+    pub(crate) fn wait_ms_max(&self) -> Millis {
         30_000.min(self.unreachable_ms / 2).min(self.lease_ms / 3)
     }
 }

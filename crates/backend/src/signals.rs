@@ -12,40 +12,40 @@ use brigade_protocol::Id;
 
 /// The change signals of one backend instance. Clones share the same signals.
 #[derive(Clone, Default)]
-pub struct ChangeSignals(Arc<Mutex<HashMap<String, watch::Sender<u64>>>>);
+pub(crate) struct ChangeSignals(Arc<Mutex<HashMap<String, watch::Sender<u64>>>>);
 
 /// A subscription to one signal. Its value changes each time the signal is sent.
-pub type Subscription = watch::Receiver<u64>;
+pub(crate) type Subscription = watch::Receiver<u64>;
 
 impl ChangeSignals {
     /// Subscribes to changes to a kitchen.
-    pub fn subscribe_to_kitchen(&self, kitchen: &Id) -> Subscription {
+    pub(crate) fn subscribe_to_kitchen(&self, kitchen: &Id) -> Subscription {
         self.subscribe(format!("k/{kitchen}"))
     }
 
     /// Subscribes to changes to an order.
-    pub fn subscribe_to_order(&self, order: &Id) -> Subscription {
+    pub(crate) fn subscribe_to_order(&self, order: &Id) -> Subscription {
         self.subscribe(format!("o/{order}"))
     }
 
     /// Wakes the tasks waiting for changes to this kitchen.
-    pub fn signal_kitchen(&self, kitchen: &str) {
+    pub(crate) fn signal_kitchen(&self, kitchen: &str) {
         self.signal(&format!("k/{kitchen}"));
     }
 
     /// Wakes the tasks waiting for changes to this order.
-    pub fn signal_order(&self, order: &str) {
+    pub(crate) fn signal_order(&self, order: &str) {
         self.signal(&format!("o/{order}"));
     }
 
     /// Wakes all waiting tasks.
-    pub fn signal_all(&self) {
+    pub(crate) fn signal_all(&self) {
         let signals = self.0.lock();
         signals.values().for_each(|signal| signal.send_modify(|count| *count += 1));
     }
 
     /// Wakes all waiting tasks, without counting as a change to any kitchen or order.
-    pub fn wake_all(&self) {
+    pub(crate) fn wake_all(&self) {
         self.0.lock().values().for_each(|signal| signal.send_modify(|_| {}));
     }
 
@@ -67,7 +67,7 @@ impl ChangeSignals {
     }
 
     /// Removes signals without subscribers.
-    pub fn sweep(&self) {
+    pub(crate) fn sweep(&self) {
         let mut signals = self.0.lock();
         signals.retain(|_, signal| !signal.is_closed());
     }
@@ -75,7 +75,7 @@ impl ChangeSignals {
 
 /// Tracks sequence numbers that may become visible out of order, as they do with concurrent transactions.
 #[derive(Clone, Debug, Default)]
-pub struct Tail {
+pub(crate) struct Tail {
     /// Low watermark: all sequence numbers up to this one have been seen or skipped.
     pub low: u64,
     seen: std::collections::BTreeSet<u64>,
@@ -88,17 +88,17 @@ const GAP_MS: u64 = 2_000;
 
 impl Tail {
     /// Creates a tail that starts after the number `low`.
-    pub fn after(low: u64) -> Self {
+    pub(crate) fn after(low: u64) -> Self {
         Self { low, ..Self::default() }
     }
 
     /// Returns true if the number has not been seen before.
-    pub fn is_new(&mut self, number: u64) -> bool {
+    pub(crate) fn is_new(&mut self, number: u64) -> bool {
         number > self.low && self.seen.insert(number)
     }
 
     /// Advances `low` past numbers that have been seen, and past numbers that have been missing for `GAP_MS`.
-    pub fn advance(&mut self, now_ms: u64) {
+    pub(crate) fn advance(&mut self, now_ms: u64) {
         while self.seen.remove(&(self.low + 1)) {
             self.low += 1;
             self.gap_since_ms = None;

@@ -8,7 +8,7 @@ use brigade_kitchen::people::audit::Section;
 use brigade_replica::{ArchiveRow, RaftNode};
 
 /// Returns at most `limit` records with numbers below `before`, newest first.
-pub fn records_before(node: &RaftNode, before: u64, limit: usize) -> io::Result<Vec<(u64, AuditRecord)>> {
+pub(crate) fn records_before(node: &RaftNode, before: u64, limit: usize) -> io::Result<Vec<(u64, AuditRecord)>> {
     let rows = merge_sections(|section| node.archive_page_back(Some(&section.archive_key(before)), limit))?;
     rows.into_iter().rev().take(limit).map(decode).collect()
 }
@@ -17,7 +17,12 @@ pub fn records_before(node: &RaftNode, before: u64, limit: usize) -> io::Result<
 ///
 /// Record `upto` must already be in the archive. Otherwise, the result could have gaps, because the sections are read one at a time and new
 /// records can be added in between.
-pub fn records_between(node: &RaftNode, after: u64, upto: u64, limit: u64) -> io::Result<Vec<(u64, AuditRecord)>> {
+pub(crate) fn records_between(
+    node: &RaftNode,
+    after: u64,
+    upto: u64,
+    limit: u64,
+) -> io::Result<Vec<(u64, AuditRecord)>> {
     let limit = limit.min(upto.saturating_sub(after)) as usize;
     let rows = merge_sections(|section| node.archive_page(Some(&section.archive_key(after)), limit))?;
     rows.into_iter().take_while(|(number, _)| *number <= upto).take(limit).map(decode).collect()

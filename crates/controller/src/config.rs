@@ -349,7 +349,7 @@ impl Config {
 
     /// Returns the options for the embedded broker, if this node runs one. `identity` is this node's certificate. A
     /// broker without access control does not use the certificate, because it listens only on loopback.
-    pub fn broker_options(&self, identity: Option<Arc<Identity>>) -> Option<broker::Options> {
+    pub(crate) fn broker_options(&self, identity: Option<Arc<Identity>>) -> Option<broker::Options> {
         let access = self.embedded_broker_access.as_ref().map(EmbeddedAccess::access);
         let identity = identity.filter(|_| access.is_some());
         self.embedded_broker.map(|address| broker::Options { access, identity, ..broker::Options::new(address) })

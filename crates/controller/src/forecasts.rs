@@ -29,7 +29,7 @@ pub struct Forecast {
 impl Forecast {
     /// Computes a forecast, bypassing the cache. Returns None if the order is waiting for a person or a device, or has not been released
     /// yet.
-    pub fn compute(order: &Order, kitchen: &Kitchen) -> Option<Self> {
+    pub(crate) fn compute(order: &Order, kitchen: &Kitchen) -> Option<Self> {
         let quote = kitchen.forecast_order(&order.id)?;
         Some(Self { p50_at: kitchen.now() + quote.p50_ms, p95_at: kitchen.now() + quote.p95_ms })
     }
@@ -42,7 +42,7 @@ impl Forecast {
 }
 
 /// Returns the step to show to the guest, or None if the order is not in progress.
-pub fn find_step(order: &Order, kitchen: &Kitchen) -> Option<Step> {
+pub(crate) fn find_step(order: &Order, kitchen: &Kitchen) -> Option<Step> {
     let states = || order.pizzas.iter().filter_map(|id| kitchen.pizza(*id)).map(|pizza| pizza.state);
     let is_in_oven = |state| matches!(state, PizzaState::Loading | PizzaState::Baking | PizzaState::Baked);
     let is_raw = |state| matches!(state, PizzaState::Queued | PizzaState::Prepping | PizzaState::Prepped);

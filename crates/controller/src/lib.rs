@@ -3,6 +3,7 @@
 //!
 //! Each of these modules may use only those before it: `config`, `headline`, `leader`, `enrolment`, `upkeep`, `http`, `node`.
 
+#![warn(unreachable_pub)]
 #![cfg_attr(not(test), warn(clippy::disallowed_methods))]
 
 mod address;

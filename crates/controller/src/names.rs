@@ -8,20 +8,20 @@ use brigade_kitchen::people::incident::Subject;
 use brigade_kitchen::{Item, Kitchen, Order, RecipeId};
 
 /// Returns the number that staff call out: the shop's own, or else the daily number. None for an older order that has neither.
-pub fn find_number(subject: &Subject) -> Option<String> {
+pub(crate) fn find_number(subject: &Subject) -> Option<String> {
     let own = Some(subject.display_number.clone()).filter(|number| !number.is_empty());
     own.or_else(|| (subject.daily_number > 0).then(|| subject.daily_number.to_string()))
 }
 
-pub fn name_order(order: &Order) -> String {
+pub(crate) fn name_order(order: &Order) -> String {
     find_number(&Subject::of(order, None)).unwrap_or_else(|| order.id.to_string())
 }
 
-pub fn name_recipe(id: &RecipeId, kitchen: &Kitchen) -> String {
+pub(crate) fn name_recipe(id: &RecipeId, kitchen: &Kitchen) -> String {
     choose_name(kitchen.known_recipe(id).map(|recipe| &recipe.title), id.as_str())
 }
 
-pub fn name_size(item: &Item, kitchen: &Kitchen) -> Option<String> {
+pub(crate) fn name_size(item: &Item, kitchen: &Kitchen) -> Option<String> {
     let id = item.size.as_ref()?;
     Some(choose_name(
         kitchen.known_recipe(&item.recipe).and_then(|recipe| Some(&recipe.sizes.get(id)?.title)),
@@ -29,12 +29,12 @@ pub fn name_size(item: &Item, kitchen: &Kitchen) -> Option<String> {
     ))
 }
 
-pub fn name_option(item: &Item, id: &OptionId, kitchen: &Kitchen) -> String {
+pub(crate) fn name_option(item: &Item, id: &OptionId, kitchen: &Kitchen) -> String {
     choose_name(kitchen.known_recipe(&item.recipe).and_then(|recipe| Some(&recipe.options.get(id)?.title)), id.as_str())
 }
 
 /// Returns an item's size and options, such as `Large, 2 x Olives (left half)`.
-pub fn translate_extras(item: &Item, kitchen: &Kitchen, language: &Translation) -> String {
+pub(crate) fn translate_extras(item: &Item, kitchen: &Kitchen, language: &Translation) -> String {
     let options =
         item.options.iter().map(|choice| translate_choice(choice, name_option(item, &choice.id, kitchen), language));
     name_size(item, kitchen).into_iter().chain(options).collect::<Vec<_>>().join(", ")

@@ -10,7 +10,7 @@ use brigade_kitchen::{Item, Kitchen, Recipe};
 use brigade_protocol::Id;
 use brigade_protocol::offer::{Consumption, Offer, OptionOffer, SoldOut, Stock};
 
-pub fn list_offers(kitchen: &Kitchen) -> BTreeMap<Id, Offer> {
+pub(crate) fn list_offers(kitchen: &Kitchen) -> BTreeMap<Id, Offer> {
     let reserved = kitchen.sum_reserved();
     kitchen.recipes().map(|recipe| (Id::from(&recipe.id), build_offer(kitchen, recipe, &reserved))).collect()
 }
@@ -77,7 +77,7 @@ fn build_offer(kitchen: &Kitchen, recipe: &Recipe, reserved: &Amounts) -> Offer 
     }
 }
 
-pub fn describe_sold_out(article: &Article, mark: Option<Mark>) -> SoldOut {
+pub(crate) fn describe_sold_out(article: &Article, mark: Option<Mark>) -> SoldOut {
     let (kind, id) = article.split();
     let until = mark.and_then(|mark| mark.until_wall).map(brigade_api::rfc3339);
     SoldOut { kind: kind.to_owned(), id: id.to_owned(), marked: mark.is_some(), until, no_oven: None }

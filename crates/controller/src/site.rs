@@ -134,11 +134,6 @@ impl SiteConfig {
         self.to_local(wall_ms).strftime(format).to_string()
     }
 
-    /// Returns the date of the business day that contains this time.
-    pub fn find_business_day(&self, wall_ms: u64) -> Date {
-        self.to_calendar().find_day(wall_ms)
-    }
-
     pub(crate) fn to_local(&self, wall_ms: u64) -> DateTime {
         let time = i64::try_from(wall_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
         self.to_calendar().zone.to_datetime(time.unwrap_or(Timestamp::MAX))

@@ -15,6 +15,6 @@ pub fn hash(token: &str) -> TokenHash {
 }
 
 /// Compares two hashes in constant time, so that the time taken does not reveal where they differ.
-pub fn is_same(one: &TokenHash, other: &TokenHash) -> bool {
+pub(crate) fn is_same(one: &TokenHash, other: &TokenHash) -> bool {
     token::is_same(one.as_str(), other.as_str())
 }

@@ -43,7 +43,7 @@ fn find_value<'k>(kitchen: &'k Kitchen, key: &str) -> Option<&'k String> {
 
 impl Record {
     /// A word from a later release restarts nothing.
-    pub fn read(kitchen: &Kitchen) -> Self {
+    pub(crate) fn read(kitchen: &Kitchen) -> Self {
         Self {
             restarts: find_value(kitchen, RESTARTS).map(|word| serde_json::from_str(word).unwrap_or(Restarts::ByHand)),
             turn: find_value(kitchen, TURN).and_then(|turn| serde_json::from_str(turn).ok()),
@@ -51,7 +51,7 @@ impl Record {
     }
 
     /// Returns the command that stores the record.
-    pub fn to_command(&self) -> Command {
+    pub(crate) fn to_command(&self) -> Command {
         let values = [(RESTARTS, json!(self.restarts)), (TURN, json!(self.turn))].into_iter();
         let set = values.filter(|(_, value)| !value.is_null());
         let settings = set.map(|(key, value)| (key.to_owned(), value.to_string())).collect();

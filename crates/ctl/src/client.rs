@@ -62,7 +62,7 @@ impl Client {
     }
 
     /// Like [`Client::get`], for a response that is not printed as JSON.
-    pub async fn get_as<T: DeserializeOwned>(&self, path: &str) -> Result<T, Failure> {
+    pub(crate) async fn get_as<T: DeserializeOwned>(&self, path: &str) -> Result<T, Failure> {
         super::parse(&self.get(path).await?)
     }
 
@@ -77,7 +77,13 @@ impl Client {
     }
 
     /// Like [`Client::send`], but also sends an idempotency key, which becomes the new object's ID.
-    pub async fn send_with_key(&self, method: Method, path: &str, body: Value, key: &str) -> Result<Value, Failure> {
+    pub(crate) async fn send_with_key(
+        &self,
+        method: Method,
+        path: &str,
+        body: Value,
+        key: &str,
+    ) -> Result<Value, Failure> {
         self.request(method, path, Some(Body::Json(body)), Some(key)).await
     }
 
@@ -87,7 +93,7 @@ impl Client {
     }
 
     /// Fetches `/readyz` from one replica, whether it is ready or not. Returns None if the replica does not respond.
-    pub async fn read_readiness(&self, url: &str, limit: Duration) -> Option<ReadyView> {
+    pub(crate) async fn read_readiness(&self, url: &str, limit: Duration) -> Option<ReadyView> {
         self.http.get(format!("{url}/readyz")).timeout(limit).send().await.ok()?.json().await.ok()
     }
 

@@ -18,7 +18,7 @@ pub(super) struct JsonFile {
 }
 
 impl JsonFile {
-    pub fn read(path: &Path) -> Result<Self, Failure> {
+    pub(crate) fn read(path: &Path) -> Result<Self, Failure> {
         let fail = |why| Failure::File { path: path.to_owned(), why };
         let text = brigade_net::input::read_text(path).map_err(fail)?;
         let body = json::parse(text.as_bytes()).map_err(|why| fail(why.into()))?;
@@ -26,14 +26,14 @@ impl JsonFile {
     }
 
     /// Takes the value of `key` as the body, if the file has this key.
-    pub fn enter(mut self, key: &str) -> Self {
+    pub(crate) fn enter(mut self, key: &str) -> Self {
         match self.body.get_mut(key).map(Value::take) {
             Some(body) => Self { body, prefix: format!("{key}."), ..self },
             None => self,
         }
     }
 
-    pub async fn put(self, session: &Session, route: &str) -> Result<Value, Failure> {
+    pub(crate) async fn put(self, session: &Session, route: &str) -> Result<Value, Failure> {
         let mut answer = session.client.send(Method::PUT, route, self.body).await;
         if let Err(Failure::Refused(refused)) = &mut answer
             && matches!(refused.word.as_str(), "invalid" | "unknown-field")

@@ -3,6 +3,7 @@
 //! This crate must never open a node's files, so it needs no database. `brigade-setup` has the commands that do. `src/cli/ctl.rs` lists
 //! all of them.
 
+#![warn(unreachable_pub)]
 #![cfg_attr(not(test), warn(clippy::disallowed_methods))]
 
 // Unlike the standard macros, these don't panic if the reader has gone.

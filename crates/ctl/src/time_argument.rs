@@ -7,17 +7,17 @@ use jiff::{SignedDuration, Timestamp};
 use brigade_api::{WrittenTime, resolve_local, rfc3339};
 
 /// Parses a limit of a period. A time of day is today's.
-pub fn parse_limit(text: &str) -> Result<String, String> {
+pub(crate) fn parse_limit(text: &str) -> Result<String, String> {
     parse_time(text, SignedDuration::MAX)
 }
 
 /// Parses the time of an order. At 23:30, `00:15` is tomorrow's, but `23:25` is a mistake that the kitchen refuses.
-pub fn parse_due_time(text: &str) -> Result<String, String> {
+pub(crate) fn parse_due_time(text: &str) -> Result<String, String> {
     parse_time(text, SignedDuration::from_hours(12))
 }
 
 /// Parses an expiry. A time of day is the next such time.
-pub fn parse_expiry(text: &str) -> Result<String, String> {
+pub(crate) fn parse_expiry(text: &str) -> Result<String, String> {
     parse_time(text, SignedDuration::ZERO)
 }
 

@@ -41,7 +41,7 @@ struct Allowed {
 }
 
 /// Returns a future that serves the API until `stop` is cancelled.
-pub fn serve(
+pub(crate) fn serve(
     kitchen: Arc<Kitchen>,
     site: &Site,
     stop: CancellationToken,

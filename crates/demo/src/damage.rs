@@ -12,7 +12,7 @@ use brigade_protocol::DeviceId;
 const REPORT_MS: u64 = 500;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
-pub struct Damage {
+pub(crate) struct Damage {
     /// Number of times that a robot jammed.
     pub jams: usize,
     /// Number of burnt pizzas that were in an oven, or on their way in, when a robot jammed.
@@ -29,7 +29,7 @@ struct Jam<'r> {
 }
 
 impl Damage {
-    pub fn assess(facts: &[DeviceFact], unloaders: &[DeviceId]) -> Self {
+    pub(crate) fn assess(facts: &[DeviceFact], unloaders: &[DeviceId]) -> Self {
         let jams = list_jams(facts);
         let loads: Vec<&DeviceFact> =
             facts.iter().filter(|fact| fact.event == "started" && fact.op.as_deref() == Some("load")).collect();
@@ -55,7 +55,7 @@ impl Damage {
 }
 
 /// Counts the burnt pizzas that were in an oven, or on their way in, during an outage.
-pub fn count_burnt_in_outages(facts: &[DeviceFact], outages: &[Range<u64>]) -> usize {
+pub(crate) fn count_burnt_in_outages(facts: &[DeviceFact], outages: &[Range<u64>]) -> usize {
     let was_caught = |burn: &&DeviceFact| {
         let is_load = |fact: &&DeviceFact| {
             fact.event == "started" && fact.op.as_deref() == Some("load") && fact.pizza == burn.pizza

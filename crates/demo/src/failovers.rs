@@ -21,7 +21,7 @@ const QUIET_MS: u64 = 3_000;
 
 /// The latest failover after a kill.
 #[derive(Clone, Copy, Debug, Serialize)]
-pub struct Failover {
+pub(crate) struct Failover {
     /// Number of the kill that caused it, from 1.
     pub kill: usize,
     pub replica: u64,
@@ -30,7 +30,7 @@ pub struct Failover {
 }
 
 /// Never returns.
-pub async fn follow_record(kitchen: &Kitchen, path: &Path) {
+pub(crate) async fn follow_record(kitchen: &Kitchen, path: &Path) {
     let (mut offset, mut ready_at_ms) = (0, None);
     loop {
         sleep(POLL).await;

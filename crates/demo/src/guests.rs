@@ -17,7 +17,7 @@ const COUNTER_MS: u64 = 20_000;
 const OPEN_ORDERS: usize = 5;
 
 /// Collects the demo's own orders. Never returns.
-pub async fn collect_orders(kitchen: &Kitchen) {
+pub(crate) async fn collect_orders(kitchen: &Kitchen) {
     loop {
         sleep(PAUSE).await;
         let Some(ready) = kitchen.client.get("/v1/orders?status=ready&limit=50").await else { continue };
@@ -33,7 +33,7 @@ pub async fn collect_orders(kitchen: &Kitchen) {
 }
 
 /// Places an order whenever few are open. Never returns. An order that is refused, as for a sold-out dish, is skipped.
-pub async fn keep_ordering(kitchen: &Kitchen, first: u32, pizzas: u32) {
+pub(crate) async fn keep_ordering(kitchen: &Kitchen, first: u32, pizzas: u32) {
     for number in first..=u32::MAX {
         while kitchen.client.list_orders("open").await.is_none_or(|open| open.len() >= OPEN_ORDERS) {
             sleep(PAUSE).await;

@@ -16,7 +16,7 @@ use crate::local::cook::{Cook, list_questions, needs_hands};
 /// The cook's absence at normal speed.
 const AWAY: Duration = Duration::from_secs(300);
 
-pub struct Jams {
+pub(crate) struct Jams {
     times: usize,
     done: usize,
     away: Duration,
@@ -34,14 +34,14 @@ enum Stage {
 }
 
 impl Jams {
-    pub fn start(args: &Args) -> Self {
+    pub(crate) fn start(args: &Args) -> Self {
         let away = args.cook_away.map_or(AWAY / args.speed as u32, Duration::from_secs);
         let times = args.jam_robots_times.unwrap_or(0) as usize;
         Self { times, done: 0, away, stage: Stage::Attended, cook: Cook::default() }
     }
 
     /// Takes the next step if it is due, and returns what to tell the user.
-    pub async fn advance(&mut self, kitchen: &Kitchen, progress: Progress) -> Result<Option<String>> {
+    pub(crate) async fn advance(&mut self, kitchen: &Kitchen, progress: Progress) -> Result<Option<String>> {
         match self.stage {
             Stage::Attended
                 if self.times > 0

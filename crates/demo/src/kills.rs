@@ -9,7 +9,7 @@ use super::Args;
 use super::kitchen::Kitchen;
 use super::waiting::Progress;
 
-pub struct Kills {
+pub(crate) struct Kills {
     every: Option<Duration>,
     times: usize,
     done: usize,
@@ -17,18 +17,18 @@ pub struct Kills {
 }
 
 impl Kills {
-    pub fn start(args: &Args) -> Self {
+    pub(crate) fn start(args: &Args) -> Self {
         let (every, times) = (args.kill_leader_every.map(Duration::from_secs), args.kill_leader_times.unwrap_or(0));
         Self { every, times: times as usize, done: 0, last: Instant::now() }
     }
 
     /// Returns true once the requested number of leaders has been killed.
-    pub fn is_complete(&self) -> bool {
+    pub(crate) fn is_complete(&self) -> bool {
         self.done >= self.times
     }
 
     /// Kills the leader if that is due, and returns its node ID. `progress` is None if the kitchen did not respond.
-    pub async fn kill_if_due(&mut self, kitchen: &Kitchen, progress: Option<Progress>) -> Result<Option<u64>> {
+    pub(crate) async fn kill_if_due(&mut self, kitchen: &Kitchen, progress: Option<Progress>) -> Result<Option<u64>> {
         let is_counted = progress.is_some_and(|progress| self.is_due(progress));
         if !is_counted && self.every.is_none_or(|every| self.last.elapsed() < every) {
             return Ok(None);

@@ -36,7 +36,7 @@ const LIST_TIME_PER_ORDER: Duration = Duration::from_millis(5);
 /// Up to this number of orders, every request gets a new count.
 const COUNTED_FREELY: usize = 100;
 
-pub struct Kitchen {
+pub(crate) struct Kitchen {
     pub client: Client,
     pub speed: u64,
     /// IDs of the orders that the demo placed directly in this kitchen.
@@ -169,7 +169,7 @@ impl Kitchen {
     }
 
     /// Returns an error if a process has exited and will not be restarted.
-    pub async fn check(&self) -> Result<()> {
+    pub(crate) async fn check(&self) -> Result<()> {
         let mut processes = self.processes.lock().await;
         self.restart_replicas(&mut processes)?;
         processes.check()
@@ -177,7 +177,7 @@ impl Kitchen {
 
     /// Kills the leader, and returns its node ID. Returns None if there is no leader or if a replica is down. If `needs_all_ready` is true,
     /// also returns None if any replica is not ready yet.
-    pub async fn kill_leader(&self, needs_all_ready: bool) -> Result<Option<u64>> {
+    pub(crate) async fn kill_leader(&self, needs_all_ready: bool) -> Result<Option<u64>> {
         let mut kills = self.kills.lock().await;
         if needs_all_ready && !self.client.are_all_ready().await {
             return Ok(None);
@@ -195,7 +195,7 @@ impl Kitchen {
 
     /// Returns the current counts of lost, duplicate and burnt pizzas. While the kitchen is unresponsive, only the number of burnt pizzas
     /// is updated.
-    pub async fn count_live(&self) -> Result<Tally> {
+    pub(crate) async fn count_live(&self) -> Result<Tally> {
         // Read the accepted IDs before fetching the order list. Otherwise, an order accepted between the two reads would be missing from
         // the list and would appear to be lost.
         let (accepted, began) = (self.accepted.lock().clone(), Instant::now());
@@ -231,12 +231,12 @@ impl Kitchen {
     }
 
     /// Returns true if any count so far has had a lost order.
-    pub fn has_counted_loss(&self) -> bool {
+    pub(crate) fn has_counted_loss(&self) -> bool {
         !self.losses.lock().is_empty()
     }
 
     /// Stops all processes gracefully.
-    pub async fn close(&self) {
+    pub(crate) async fn close(&self) {
         self.stop.cancel();
         self.tasks.close();
         self.tasks.wait().await;

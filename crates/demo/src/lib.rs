@@ -5,6 +5,7 @@
 //!
 //! This crate is internal: its items may change in any release. `brigade::cli` re-exports the released ones.
 
+#![warn(unreachable_pub)]
 #![cfg_attr(not(test), warn(clippy::disallowed_methods))]
 
 // Unlike the standard macros, these don't panic if the reader has gone.

@@ -11,23 +11,23 @@ use super::say;
 use super::tally::LostOrder;
 use crate::local::Record;
 
-pub struct Losses {
+pub(crate) struct Losses {
     file: PathBuf,
     reported: BTreeSet<String>,
 }
 
 impl Losses {
     /// `dir` is the kitchen's directory.
-    pub fn new(dir: &Path) -> Self {
+    pub(crate) fn new(dir: &Path) -> Self {
         Self { file: dir.join("lost-orders.jsonl"), reported: BTreeSet::new() }
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.reported.is_empty()
     }
 
     /// Reports each order once, with the kitchen's view of it and the devices' facts about its pizzas.
-    pub fn report(&mut self, lost: &[LostOrder], orders: &[Value], record: &Record) {
+    pub(crate) fn report(&mut self, lost: &[LostOrder], orders: &[Value], record: &Record) {
         for LostOrder { id, reason } in lost.iter().filter(|lost| self.reported.insert(lost.id.clone())) {
             let order = orders.iter().find(|order| order["id"] == *id);
             let facts = order.and_then(|order| order["number"].as_u64()).map(|number| record.list_facts(number));

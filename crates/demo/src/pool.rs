@@ -98,7 +98,7 @@ struct Member {
 }
 
 /// Runs the demo. Returns exit code 1 if anything is lost or made twice, or if the demo itself fails.
-pub async fn run(args: &Args, kitchens: u32, stop: &CancellationToken) -> ExitCode {
+pub(crate) async fn run(args: &Args, kitchens: u32, stop: &CancellationToken) -> ExitCode {
     match run_demo(args, kitchens, stop).await {
         Ok(report) if report.is_good() => ExitCode::SUCCESS,
         Ok(report) => {

@@ -26,7 +26,7 @@ pub(super) struct Relays {
 }
 
 impl Relays {
-    pub async fn start(site: &Site) -> Result<Self> {
+    pub(crate) async fn start(site: &Site) -> Result<Self> {
         let mut relays = Self::default();
         for (node, public, own) in site.list_relays() {
             let listener = TcpListener::bind(public).await.with_context(|| format!("can't listen on {public}"))?;
@@ -35,11 +35,11 @@ impl Relays {
         Ok(relays)
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.tasks.is_empty()
     }
 
-    pub fn set_cut(&self, node: u64, is_cut: bool) {
+    pub(crate) fn set_cut(&self, node: u64, is_cut: bool) {
         self.cut.send_if_modified(|cut| if is_cut { cut.insert(node) } else { cut.remove(&node) });
     }
 }

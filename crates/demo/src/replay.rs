@@ -22,7 +22,7 @@ use super::replayed_day::ReplayedDay;
 use super::{Args, say};
 use crate::local::{Client, Placed, wishes};
 
-pub struct Replay {
+pub(crate) struct Replay {
     orders: Vec<Order>,
     /// The recipes have their original times.
     menu: PricedMenu,
@@ -38,7 +38,7 @@ pub struct Replay {
 
 impl Replay {
     /// Reads the file, and tells the user what it contains.
-    pub fn load(path: &Path, args: &Args) -> Result<Self> {
+    pub(crate) fn load(path: &Path, args: &Args) -> Result<Self> {
         let menu = args.menu.as_deref().map_or(Ok(Menu::BuiltIn), Menu::read)?;
         let mut options = args.export.to_options(args.time_zone.clone());
         options.sides = menu.list_sides();
@@ -62,7 +62,7 @@ impl Replay {
         })
     }
 
-    pub fn list_placed(&self) -> Vec<Placed> {
+    pub(crate) fn list_placed(&self) -> Vec<Placed> {
         let describe = |(n, items): (usize, &Vec<Item>)| Placed {
             id: name_order(n),
             items: items.iter().map(|item| item.recipe.to_string()).collect(),
@@ -71,7 +71,7 @@ impl Replay {
     }
 
     /// Adds the day's recipes to the kitchen's menu, each with the sizes and prices of its orders.
-    pub async fn put_recipes(&self, client: &Client) -> Result<()> {
+    pub(crate) async fn put_recipes(&self, client: &Client) -> Result<()> {
         let priced = self.menu.recipes.iter().find_map(|recipe| recipe.price.as_ref());
         let currency = priced.map_or(wishes::CURRENCY, |price| &price.currency);
         let samples = if self.has_sample_menu { client.complete_menu(currency).await? } else { Vec::new() };
@@ -91,7 +91,7 @@ impl Replay {
     }
 
     /// Places the orders that are due. `closed` is the number of orders that are known to be closed.
-    pub async fn place_due(&mut self, kitchen: &Kitchen, closed: usize) -> Result<()> {
+    pub(crate) async fn place_due(&mut self, kitchen: &Kitchen, closed: usize) -> Result<()> {
         if let Some(next) = self.orders.get(self.placed).filter(|_| closed == self.placed) {
             self.anchor = Some((Instant::now(), next.arrival.at.max(self.read_clock())));
             kitchen
@@ -123,7 +123,7 @@ impl Replay {
         self.anchor.map_or(self.orders[0].arrival.at, advance)
     }
 
-    pub fn describe_clock(&self) -> String {
+    pub(crate) fn describe_clock(&self) -> String {
         format!(" at {}", self.format_time(self.read_clock()))
     }
 

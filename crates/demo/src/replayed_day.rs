@@ -18,7 +18,7 @@ use super::control::{Problem, report_failure};
 use super::kitchen::Kitchen;
 
 #[derive(Clone)]
-pub struct ReplayedDay {
+pub(crate) struct ReplayedDay {
     /// None for a file without dates.
     pub day: Option<Date>,
     pub speed: u64,
@@ -29,7 +29,7 @@ pub struct ReplayedDay {
 }
 
 /// `GET /demo/replayed`: returns null unless the demo replays a file.
-pub async fn show_day(State(kitchen): State<Arc<Kitchen>>) -> Result<Json<Value>, Problem> {
+pub(crate) async fn show_day(State(kitchen): State<Arc<Kitchen>>) -> Result<Json<Value>, Problem> {
     let Some(day) = kitchen.replayed.lock().clone() else { return Ok(Json(Value::Null)) };
     let orders = kitchen.client.list_orders("completed").await;
     let orders = orders.ok_or_else(|| report_failure(anyhow::anyhow!("no node lists the orders")))?;

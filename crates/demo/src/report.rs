@@ -16,7 +16,7 @@ const CLOSED: [&str; 5] = ["READY", "COLLECTED", "CANCELLED", "FAILED", "RETURNE
 
 /// Result of a demo.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Report {
+pub(crate) struct Report {
     /// Orders that a replica accepted.
     pub accepted: usize,
     /// Accepted orders whose final status is READY or COLLECTED.
@@ -61,7 +61,7 @@ pub struct Report {
 impl Report {
     /// Creates the report. The inputs are the orders that the demo placed, the kitchen's full order list, the devices' record, and the
     /// times at which the leader was killed.
-    pub fn new(
+    pub(crate) fn new(
         placed: &[Placed],
         orders: &[Value],
         record: &Record,
@@ -105,13 +105,13 @@ impl Report {
 
     /// Returns true if nothing was lost, burnt or made twice, and there were no collisions. A pizza that a jam or an outage caught in
     /// an oven may burn.
-    pub fn is_good(&self) -> bool {
+    pub(crate) fn is_good(&self) -> bool {
         let needless = self.burnt.saturating_sub(self.damage.burnt_in_jams + self.burnt_in_outages)
             + self.damage.loaded_during_jams;
         self.lost + self.unfit_handed_out + self.made_twice + needless + self.invariants_broken == 0
     }
 
-    pub fn describe_faults(&self) -> String {
+    pub(crate) fn describe_faults(&self) -> String {
         let Self { lost, made_twice, burnt, invariants_broken, .. } = self;
         let (names, unfit) = (name_lost(&self.lost_orders), self.unfit_handed_out);
         let spoilt = format!("{burnt} burnt, {unfit} unfit handed out");
@@ -123,7 +123,7 @@ impl Report {
     }
 
     /// Prints a summary to standard error, or one JSON line to standard output.
-    pub fn print(&self, json: bool) {
+    pub(crate) fn print(&self, json: bool) {
         if json {
             println!("{}", serde_json::to_string(self).expect("a report can be written as JSON"));
             return;
@@ -176,7 +176,7 @@ impl std::fmt::Display for Report {
 }
 
 /// Returns the least time in which the line could make the ordered pizzas, at the demo's speed.
-pub fn compute_bound_ms(placed: &[Placed], line: Line, floor: Option<Floor>, speed: u64) -> u64 {
+pub(crate) fn compute_bound_ms(placed: &[Placed], line: Line, floor: Option<Floor>, speed: u64) -> u64 {
     let mut menu = built_in_menu();
     floor.iter().for_each(|floor| floor.assign_programs(&mut menu));
     let named = |name: &String| menu.iter().find(|r| r.id.as_str() == name).cloned();

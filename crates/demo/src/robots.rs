@@ -38,7 +38,7 @@ pub(super) struct Robots {
 impl Robots {
     /// Chooses the order in which robots will be broken. Before-oven robots are preferred, because losing an after-oven robot can cause
     /// pizzas to burn.
-    pub fn of(devices: &[DeviceLine]) -> Self {
+    pub(crate) fn of(devices: &[DeviceLine]) -> Self {
         let list =
             |kind| devices.iter().rev().filter(|d| d.kind == kind).map(|d| d.id.clone()).collect::<VecDeque<_>>();
         let mut kinds = [DeviceKind::BeforeOven, DeviceKind::Both, DeviceKind::AfterOven].into_iter().map(list);
@@ -48,12 +48,12 @@ impl Robots {
     }
 
     /// Returns a robot that has not recovered yet, if any.
-    pub fn find_broken(&self) -> Option<&DeviceId> {
+    pub(crate) fn find_broken(&self) -> Option<&DeviceId> {
         self.faults.iter().find_map(|(robot, fault)| fault.map(|_| robot))
     }
 
     /// Returns None if the line has no simulated robot.
-    pub fn take_turn(&mut self) -> Option<DeviceId> {
+    pub(crate) fn take_turn(&mut self) -> Option<DeviceId> {
         let robot = self.turns.pop_front()?;
         self.turns.push_back(robot.clone());
         Some(robot)

@@ -49,27 +49,27 @@ pub(super) struct Score {
 }
 
 impl Score {
-    pub fn count_made(&self) -> usize {
+    pub(crate) fn count_made(&self) -> usize {
         self.packed.len()
     }
 
     /// Returns the length of the standstill that is going on, if any.
-    pub fn measure_standstill(&self, now_ms: u64) -> Option<u64> {
+    pub(crate) fn measure_standstill(&self, now_ms: u64) -> Option<u64> {
         self.paused_at_ms.map(|at| now_ms.saturating_sub(at))
     }
 
     /// Notes that the leader or the majority is gone. A quiet record does not show that, because idle devices record nothing.
-    pub fn begin_pause(&mut self, at_ms: u64) {
+    pub(crate) fn begin_pause(&mut self, at_ms: u64) {
         self.paused_at_ms.get_or_insert(at_ms);
     }
 
     /// Notes a fault that may burn the pizzas in the ovens, and that lasts at most `span`.
-    pub fn note_outage(&mut self, at_ms: u64, span: std::time::Duration) {
+    pub(crate) fn note_outage(&mut self, at_ms: u64, span: std::time::Duration) {
         self.outages.push(at_ms..at_ms + span.as_millis() as u64);
     }
 
     /// Ends the pause of a leader that has kept its place, so that its failover never comes.
-    pub fn end_pause_without_failover(&mut self, at_ms: u64) {
+    pub(crate) fn end_pause_without_failover(&mut self, at_ms: u64) {
         self.takeovers.retain(|it| it.first_fenced_ms.is_some() || it.at_ms > at_ms);
         self.end_pause(at_ms);
     }
@@ -80,7 +80,7 @@ impl Score {
         }
     }
 
-    pub fn note_struck_leader(&mut self, node: u64, fault: NodeFault, at_ms: u64) {
+    pub(crate) fn note_struck_leader(&mut self, node: u64, fault: NodeFault, at_ms: u64) {
         self.begin_pause(at_ms);
         self.takeovers.truncate(FAILOVERS_MAX - 1);
         self.takeovers.push_front(Takeover {
@@ -96,7 +96,7 @@ impl Score {
         });
     }
 
-    pub fn observe(&mut self, fact: &DeviceFact) {
+    pub(crate) fn observe(&mut self, fact: &DeviceFact) {
         match (fact.event.as_str(), fact.epoch, &fact.pizza) {
             ("packed", _, Some(pizza)) => drop(self.packed.insert(pizza.clone())),
             (_, _, Some(pizza)) if fact.is_unfit() => drop(self.packed.remove(pizza)),

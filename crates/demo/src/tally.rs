@@ -15,7 +15,7 @@ use crate::local::Record;
 
 /// Running totals of lost orders, duplicate pizzas and burnt pizzas in one kitchen.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Tally {
+pub(crate) struct Tally {
     /// Number of lost orders. An accepted order is lost if the kitchen has no record of it. A ready order is lost if one of its pizzas was
     /// never packed by a device.
     pub lost: usize,
@@ -31,14 +31,14 @@ pub struct Tally {
 }
 
 #[derive(Clone, Debug, Serialize)]
-pub struct LostOrder {
+pub(crate) struct LostOrder {
     pub id: String,
     pub reason: String,
 }
 
 impl LostOrder {
     /// Describes an order whose status is wrong. `but` says why, or is empty.
-    pub fn in_status(id: &str, order: &Value, but: &str) -> Self {
+    pub(crate) fn in_status(id: &str, order: &Value, but: &str) -> Self {
         Self { id: id.to_owned(), reason: format!("it is {}{but}", order["status"].as_str().unwrap_or("unknown")) }
     }
 }
@@ -46,7 +46,7 @@ impl LostOrder {
 impl Tally {
     /// Compares the kitchen's orders with the devices' record. The caller must fetch `orders` before it reads `record`. An order is counted
     /// as lost if its ID is in `accepted` but not in `orders`.
-    pub fn count(orders: &[Value], record: &Record, accepted: &[String]) -> Self {
+    pub(crate) fn count(orders: &[Value], record: &Record, accepted: &[String]) -> Self {
         let binned = list_removed_by_staff(orders);
         let packed = record.delivered_except(&binned);
         let known: BTreeSet<&str> = orders.iter().filter_map(|order| order["id"].as_str()).collect();
@@ -67,7 +67,7 @@ impl Tally {
     }
 
     /// Returns the number of pizzas packed for the orders in `ids`. Only ready orders are included.
-    pub fn count_delivered(&self, ids: &[String]) -> usize {
+    pub(crate) fn count_delivered(&self, ids: &[String]) -> usize {
         ids.iter().filter_map(|id| self.delivered.get(id)).sum()
     }
 }
@@ -97,16 +97,16 @@ fn list_pizzas(order: &Value) -> impl Iterator<Item = PizzaId> {
 }
 
 /// Returns the IDs in brackets after a space, or an empty string.
-pub fn name_lost(lost: &[LostOrder]) -> String {
+pub(crate) fn name_lost(lost: &[LostOrder]) -> String {
     if lost.is_empty() { String::new() } else { format!(" ({})", list_some(lost.iter().map(|order| order.id.clone()))) }
 }
 
-pub fn is_ready(order: &Value) -> bool {
+pub(crate) fn is_ready(order: &Value) -> bool {
     matches!(order["status"].as_str(), Some("READY" | "COLLECTED"))
 }
 
 /// Returns the number of items that devices make, which excludes sides.
-pub fn count_items(order: &Value) -> usize {
+pub(crate) fn count_items(order: &Value) -> usize {
     let sides = order["lines"].as_array().into_iter().flatten().filter(|line| line["side"] == true).count();
     order["items"].as_array().map_or(0, Vec::len).saturating_sub(sides)
 }

@@ -15,7 +15,7 @@ use super::replay::Replay;
 use super::{Args, say};
 
 #[derive(Clone, Copy)]
-pub struct Progress {
+pub(crate) struct Progress {
     /// Number of the demo's orders that were accepted, and are no longer open.
     pub closed: usize,
     pub total: usize,
@@ -23,7 +23,7 @@ pub struct Progress {
 }
 
 /// Waits until `total` orders are closed.
-pub async fn wait_for_orders(
+pub(crate) async fn wait_for_orders(
     args: &Args,
     kitchen: &Kitchen,
     total: usize,

@@ -33,33 +33,33 @@ pub(crate) struct Brokers {
 }
 
 impl Brokers {
-    pub fn new(urls: Vec<String>) -> Self {
+    pub(crate) fn new(urls: Vec<String>) -> Self {
         let (announced, withdrawn, detour) = Default::default();
         Self { urls, current: 0, announced, withdrawn, detour, failures: FAILURES_MAX, connected_at: None }
     }
 
-    pub fn current(&self) -> String {
+    pub(crate) fn current(&self) -> String {
         self.detour.0.as_ref().or(self.urls.get(self.current)).cloned().unwrap_or_default()
     }
 
-    pub fn list(&self) -> &[String] {
+    pub(crate) fn list(&self) -> &[String] {
         &self.urls
     }
 
-    pub fn has_alternative(&self) -> bool {
+    pub(crate) fn has_alternative(&self) -> bool {
         self.urls.len() > 1
     }
 
-    pub fn connect_timeout(&self) -> Duration {
+    pub(crate) fn connect_timeout(&self) -> Duration {
         Duration::from_millis((CONNECT_MS.0 << self.failures).min(CONNECT_MS.1))
     }
 
-    pub fn note_connection(&mut self, now: Millis) {
+    pub(crate) fn note_connection(&mut self, now: Millis) {
         self.connected_at = Some(now);
     }
 
     /// Moves to the next broker, and returns the longest time to wait before connecting.
-    pub fn switch(&mut self, now: Millis) -> Millis {
+    pub(crate) fn switch(&mut self, now: Millis) -> Millis {
         let has_worked = self.connected_at.take().is_some_and(|at| now >= at + STABLE_MS);
         self.failures = if has_worked { 1 } else { (self.failures + 1).min(FAILURES_MAX) };
         let mut others = (1..=self.urls.len()).map(|step| (self.current + step) % self.urls.len());
@@ -70,7 +70,7 @@ impl Brokers {
 
     /// Call this after `switch`. Returns true if the known brokers keep failing. Every second attempt then goes to a suggested one, so
     /// that wrong suggestions can't keep the device from a known broker that returns.
-    pub fn try_suggestions(&mut self, suggested: &[String]) -> bool {
+    pub(crate) fn try_suggestions(&mut self, suggested: &[String]) -> bool {
         let unknown: Vec<&String> = suggested.iter().filter(|url| !self.urls.contains(url)).collect();
         let is_lost = self.failures == FAILURES_MAX;
         if self.detour.0.take().is_none() && is_lost && !unknown.is_empty() {
@@ -80,7 +80,7 @@ impl Brokers {
     }
 
     /// Adds the brokers that the controller has announced. Returns false if the announcement is not new.
-    pub fn learn(&mut self, announced: &[String]) -> bool {
+    pub(crate) fn learn(&mut self, announced: &[String]) -> bool {
         if self.announced == announced {
             return false;
         }

@@ -17,6 +17,8 @@
 //!
 //! This crate does not depend on orders, recipes or the kitchen's state machine.
 
+#![warn(unreachable_pub)]
+
 mod brokers;
 mod directory;
 mod firmware;

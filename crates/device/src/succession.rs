@@ -19,7 +19,7 @@ pub(crate) struct Succession {
 
 impl Succession {
     /// Handles a leader message that is not a retained one. `fence` is the highest epoch seen.
-    pub fn note_announcement(&mut self, now: Millis, payload: &[u8], fence: Epoch) {
+    pub(crate) fn note_announcement(&mut self, now: Millis, payload: &[u8], fence: Epoch) {
         // A message with epoch 0 is a new cluster's probe.
         let is_current = |leader: &Leader| leader.epoch == fence && fence != Epoch(0);
         if decode::<Leader>(payload).is_ok_and(|leader| leader.st == LeaderState::Down && is_current(&leader)) {
@@ -27,18 +27,18 @@ impl Succession {
         }
     }
 
-    pub fn note_lease(&mut self) {
+    pub(crate) fn note_lease(&mut self) {
         self.resigned_at = None;
     }
 
-    pub fn note_switch(&mut self, now: Millis) {
+    pub(crate) fn note_switch(&mut self, now: Millis) {
         if self.is_overdue(now) {
             self.rests_until = now + REST_MS;
         }
         self.resigned_at = None;
     }
 
-    pub fn is_overdue(&self, now: Millis) -> bool {
+    pub(crate) fn is_overdue(&self, now: Millis) -> bool {
         self.resigned_at.is_some_and(|at| at >= self.rests_until && now >= at + LEASE_MS)
     }
 }

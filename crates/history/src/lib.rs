@@ -3,6 +3,8 @@
 //! A history is a file of JSON lines. Each line is a fact: an event, with its time and the participant that recorded it.
 //! `tools/check-history` checks histories against the system's invariants.
 
+#![warn(unreachable_pub)]
+
 mod device;
 mod facts;
 mod menu;

@@ -8,6 +8,8 @@
 //! and output), `schedule` (which step starts next), `work::outcome` and `work::steps` (the effects of a report), `devices::health` (lost,
 //! stuck and rebooted devices).
 
+#![warn(unreachable_pub)]
+
 pub mod backend;
 pub mod command;
 pub mod devices;

@@ -169,7 +169,7 @@ impl Recipe {
     }
 
     /// Returns, for each size with its own times, a recipe with those times. These recipes list no ingredients, sizes or options.
-    pub fn list_timed_sizes(&self) -> BTreeMap<OptionId, Self> {
+    pub(crate) fn list_timed_sizes(&self) -> BTreeMap<OptionId, Self> {
         let mut timed = self.sizes.iter().filter(|(_, size)| self.kind.is_pizza() && !size.times.is_empty()).peekable();
         if timed.peek().is_none() {
             return BTreeMap::new();

@@ -22,7 +22,7 @@ use crate::state::table::{Table, owns_rows};
 use crate::{Millis, Order, Refusal, Reply, render_text};
 
 /// Maximum number of webhooks. Every status change costs one extra log entry per webhook.
-pub const WEBHOOKS_MAX: usize = 16;
+pub(crate) const WEBHOOKS_MAX: usize = 16;
 /// Maximum number of pending deliveries per webhook. The limit is needed because pending deliveries are held in memory. If the limit is
 /// exceeded, the oldest delivery is marked as failed.
 pub const PENDING_MAX: u64 = 10_000;

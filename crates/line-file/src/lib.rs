@@ -2,6 +2,8 @@
 //!
 //! This crate is internal: its items may change in any release. `brigade-device-sim` re-exports the released ones.
 
+#![warn(unreachable_pub)]
+
 mod config;
 mod facts;
 mod faults;

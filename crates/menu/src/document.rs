@@ -21,24 +21,24 @@ pub(crate) enum Shared {
 }
 
 impl Shared {
-    pub const ALL: [Self; 2] = [Self::Sizes, Self::Options];
+    pub(crate) const ALL: [Self; 2] = [Self::Sizes, Self::Options];
 
     /// Returns the name of the field in a recipe.
-    pub fn field(self) -> &'static str {
+    pub(crate) fn field(self) -> &'static str {
         match self {
             Self::Sizes => "sizes",
             Self::Options => "options",
         }
     }
 
-    pub fn of(self, document: &MenuDocument) -> &BTreeMap<String, Fields> {
+    pub(crate) fn of(self, document: &MenuDocument) -> &BTreeMap<String, Fields> {
         match self {
             Self::Sizes => &document.sizes,
             Self::Options => &document.options,
         }
     }
 
-    pub fn of_mut(self, document: &mut MenuDocument) -> &mut BTreeMap<String, Fields> {
+    pub(crate) fn of_mut(self, document: &mut MenuDocument) -> &mut BTreeMap<String, Fields> {
         match self {
             Self::Sizes => &mut document.sizes,
             Self::Options => &mut document.options,
@@ -46,7 +46,7 @@ impl Shared {
     }
 
     /// Returns a dish's choices of this kind, by ID.
-    pub fn list_in(self, dish: &Fields) -> impl Iterator<Item = (&String, &Fields)> {
+    pub(crate) fn list_in(self, dish: &Fields) -> impl Iterator<Item = (&String, &Fields)> {
         let choices = dish.get(self.field()).and_then(Value::as_object).into_iter().flatten();
         choices.filter_map(|(id, choice)| Some((id, choice.as_object()?)))
     }

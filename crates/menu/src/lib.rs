@@ -3,6 +3,8 @@
 //! Kitchens and the main backend store only recipes. This crate converts between recipes and the owner's forms, and reviews a change before
 //! it is saved. It stores nothing, and its functions may run for a second on a large menu.
 
+#![warn(unreachable_pub)]
+
 mod changes;
 mod coverage;
 mod document;
@@ -36,7 +38,7 @@ pub const FILE_BYTES_MAX: usize = 8 << 20;
 /// Maximum number of dishes on a menu.
 pub const DISHES_MAX: usize = 5_000;
 /// Maximum size of all recipes, each with its own copy of its sizes and toppings. Each replica keeps them in memory.
-pub const RECIPES_BYTES_MAX: usize = 12 << 20;
+pub(crate) const RECIPES_BYTES_MAX: usize = 12 << 20;
 
 /// Recipes by ID. Their versions are 0, so that equal recipes compare as equal.
 pub type Menu = BTreeMap<RecipeId, Recipe>;

@@ -5,6 +5,7 @@
 //!
 //! This crate knows nothing about topics or the kitchen. No other crate uses the MQTT client library directly.
 
+#![warn(unreachable_pub)]
 #![cfg_attr(not(test), warn(clippy::disallowed_methods))]
 
 #[cfg(feature = "broker")]

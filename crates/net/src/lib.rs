@@ -1,5 +1,6 @@
 //! Utilities shared by all processes: clocks, secrets, signal handling, durable files, supervised tasks and TLS.
 
+#![warn(unreachable_pub)]
 #![cfg_attr(not(test), warn(clippy::disallowed_methods))]
 
 #[cfg(feature = "server")]

@@ -10,13 +10,13 @@ pub(crate) struct Capacity {
 }
 
 impl Capacity {
-    pub fn reset(&mut self, to: &Self) {
+    pub(crate) fn reset(&mut self, to: &Self) {
         self.starts.clone_from(&to.starts);
         self.ends.clone_from(&to.ends);
     }
 
     /// Returns the earliest time at or after `from` at which a robot is free for `span`. `robots` is the total number of robots.
-    pub fn find_gap(&self, robots: usize, mut from: Ms, span: Ms) -> Ms {
+    pub(crate) fn find_gap(&self, robots: usize, mut from: Ms, span: Ms) -> Ms {
         let past = self.ends.iter().rposition(|end| *end <= from).map_or(0, |n| n + 1);
         // All robots are busy from `starts[n + robots - 1]` until `ends[n]`.
         for (start, end) in self.starts.iter().skip(past + robots - 1).zip(&self.ends[past..]) {
@@ -30,7 +30,7 @@ impl Capacity {
         from
     }
 
-    pub fn reserve(&mut self, from: Ms, until: Ms) {
+    pub(crate) fn reserve(&mut self, from: Ms, until: Ms) {
         insert_sorted(&mut self.starts, from);
         insert_sorted(&mut self.ends, until);
     }

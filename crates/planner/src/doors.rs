@@ -47,7 +47,7 @@ pub(crate) struct DoorBookings(Vec<Capacity>);
 
 impl DoorBookings {
     /// Books the unloads of the pizzas that are in the ovens.
-    pub fn new(line: &Line) -> Self {
+    pub(crate) fn new(line: &Line) -> Self {
         let mut doors = vec![Capacity::default(); line.doors.len()];
         if !doors.is_empty() {
             for (stay, service) in line.stays.iter().zip(expect_services(line, None)) {
@@ -59,17 +59,17 @@ impl DoorBookings {
         Self(doors)
     }
 
-    pub fn reset(&mut self, to: &Self) {
+    pub(crate) fn reset(&mut self, to: &Self) {
         self.0.iter_mut().zip(&to.0).for_each(|(own, other)| own.reset(other));
     }
 
     /// Returns the time by which a pizza's visits must at least be postponed. It is 0 only if the door is free for both.
-    pub fn find_wait(&self, door: usize, visits: [Visit; 2]) -> Ms {
+    pub(crate) fn find_wait(&self, door: usize, visits: [Visit; 2]) -> Ms {
         let [load, unload] = visits.map(|visit| self.0[door].find_gap(1, visit.at, visit.ms) - visit.at);
         load.max(unload)
     }
 
-    pub fn reserve(&mut self, door: usize, visits: [Visit; 2]) {
+    pub(crate) fn reserve(&mut self, door: usize, visits: [Visit; 2]) {
         for visit in visits {
             self.0[door].reserve(visit.at, visit.at + visit.ms);
         }

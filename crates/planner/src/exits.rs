@@ -37,7 +37,7 @@ pub(crate) struct Call {
 }
 
 impl Call {
-    pub fn new(stay: &Stay, [bake, unload, finish]: [Deviation; 3]) -> Self {
+    pub(crate) fn new(stay: &Stay, [bake, unload, finish]: [Deviation; 3]) -> Self {
         let (end, window_ms) = (bake.apply(stay.bake.end), stay.bake.window_ms);
         let burns_at = end.min(stay.bake.timer) + window_ms;
         Self {
@@ -53,7 +53,7 @@ impl Call {
         }
     }
 
-    pub fn delay(self, ms: Ms) -> Self {
+    pub(crate) fn delay(self, ms: Ms) -> Self {
         Self { at: self.at + ms, burns_at: self.burns_at + ms, ..self }
     }
 }
@@ -72,13 +72,13 @@ pub(crate) struct Service {
 
 impl<'l> Crew<'l> {
     /// Creates a crew. The line must have at least one after-oven robot, or two if a robot failure is simulated.
-    pub fn new(line: &'l Line) -> Self {
+    pub(crate) fn new(line: &'l Line) -> Self {
         let free_at = line.robots.iter().map(|time| time.mean).collect();
         let doors = line.doors.iter().map(|door| door.free_at).collect();
         Self { line, free_at, doors, shelved_at: vec![NEVER; line.robots.len()], shelf_slots: 0, loss: None }
     }
 
-    pub fn reset(&mut self, free_at: &[Ms], loss: Option<Loss>) {
+    pub(crate) fn reset(&mut self, free_at: &[Ms], loss: Option<Loss>) {
         self.free_at.copy_from_slice(free_at);
         self.shelved_at.fill(NEVER);
         self.shelf_slots = loss.map_or(0, |_| self.line.risk.shelf_slots);
@@ -87,7 +87,7 @@ impl<'l> Crew<'l> {
     }
 
     #[inline]
-    pub fn serve(&mut self, call: &Call) -> Service {
+    pub(crate) fn serve(&mut self, call: &Call) -> Service {
         if let Some(loss) = self.loss.filter(|loss| loss.at <= call.at.max(self.free_at[loss.robot])) {
             (self.free_at[loss.robot], self.shelved_at[loss.robot]) = (NEVER, NEVER);
         }

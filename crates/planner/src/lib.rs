@@ -8,6 +8,8 @@
 //! Suggested reading order: `line` and `layout` (input), `decision` (output), `timeline` (timing of a plan), `cost` and `search` (optimisation),
 //! `futures` (risk of loading a pizza), `forecast` (quotes).
 
+#![warn(unreachable_pub)]
+
 mod capacity;
 mod cost;
 mod decision;

@@ -13,17 +13,17 @@ pub(crate) struct Rejected {
 }
 
 impl Rejected {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self { slots: [None; SLOTS], steps: Vec::new() }
     }
 
     /// All plans must have the same length.
-    pub fn insert(&mut self, plan: &[Step], bookings: u64) {
+    pub(crate) fn insert(&mut self, plan: &[Step], bookings: u64) {
         self.slots[choose_slot(plan)] = Some((self.steps.len(), bookings));
         self.steps.extend_from_slice(plan);
     }
 
-    pub fn find_bookings(&self, plan: &[Step]) -> Option<u64> {
+    pub(crate) fn find_bookings(&self, plan: &[Step]) -> Option<u64> {
         let (start, bookings) = self.slots[choose_slot(plan)]?;
         self.steps[start..].starts_with(plan).then_some(bookings)
     }

@@ -44,12 +44,12 @@ pub(crate) struct SeededRng(pub u64);
 
 impl SeededRng {
     /// Returns a number from 0 to `count` − 1.
-    pub fn pick(&mut self, count: usize) -> usize {
+    pub(crate) fn pick(&mut self, count: usize) -> usize {
         self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
         (((mix(self.0, 0) >> 32) * count as u64) >> 32) as usize
     }
 
-    pub fn draw_deviation(&mut self) -> Deviation {
+    pub(crate) fn draw_deviation(&mut self) -> Deviation {
         // The result is the sum of two random terms. The smaller term lets a sample fall slightly outside `mean` ± `width`, because `width`
         // is only an estimate.
         let bits = self.pick(1 << 20) as i64;
@@ -62,7 +62,7 @@ impl SeededRng {
 pub(crate) struct Deviation(i64);
 
 impl Deviation {
-    pub fn apply(self, time: Time) -> Ms {
+    pub(crate) fn apply(self, time: Time) -> Ms {
         time.mean + ((time.width * self.0) >> 10)
     }
 }

@@ -78,7 +78,7 @@ pub(crate) struct Passage {
 
 impl<'l> Timeline<'l> {
     /// Creates a timeline that contains the pizzas that are already in an oven or have left one. The line must have an after-oven robot.
-    pub fn new(line: &'l Line) -> Self {
+    pub(crate) fn new(line: &'l Line) -> Self {
         let mut timeline = Self {
             line,
             exits: line.recipes.iter().map(|recipe| average_exits(&recipe.exits)).collect(),
@@ -134,7 +134,7 @@ impl<'l> Timeline<'l> {
         (variation - (bake.window_ms - exit.unload.mean).max(0)).max(0)
     }
 
-    pub fn reset(&mut self, to: &Self) {
+    pub(crate) fn reset(&mut self, to: &Self) {
         self.grippers.copy_from_slice(&to.grippers);
         self.slots.copy_from_slice(&to.slots);
         self.orders.copy_from_slice(&to.orders);
@@ -148,14 +148,14 @@ impl<'l> Timeline<'l> {
 
     /// Books a step, assuming that every task takes its mean time.
     #[inline(always)]
-    pub fn book_step(&mut self, step: &Step) -> Option<Passage> {
+    pub(crate) fn book_step(&mut self, step: &Step) -> Option<Passage> {
         self.bookings += 1;
         self.book(&self.line.jobs[step.job], step, Default::default())
     }
 
     /// Books the devices for a job. Returns None if every suitable gripper is occupied by the pizza of a job that has not been booked yet.
     #[inline(always)]
-    pub fn book(&mut self, job: &Job, step: &Step, luck: [Deviation; 3]) -> Option<Passage> {
+    pub(crate) fn book(&mut self, job: &Job, step: &Step, luck: [Deviation; 3]) -> Option<Passage> {
         if let Some(layout) = &self.line.layout {
             return self.book_path(layout, job, step, luck);
         }

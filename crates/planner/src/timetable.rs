@@ -26,18 +26,18 @@ pub(crate) enum Urgency {
 }
 
 impl Period {
-    pub fn fix(from: Ms, until: Ms) -> Self {
+    pub(crate) fn fix(from: Ms, until: Ms) -> Self {
         Self { from, until, due: from, slack_ms: 0 }
     }
 }
 
 impl Timetable {
-    pub fn reset(&mut self, to: &Self) {
+    pub(crate) fn reset(&mut self, to: &Self) {
         self.0.clone_from(&to.0);
     }
 
     /// Returns the earliest time at or after `from` at which the robot can work for `span`.
-    pub fn find_gap(&self, mut from: Ms, span: Ms, urgency: Urgency) -> Ms {
+    pub(crate) fn find_gap(&self, mut from: Ms, span: Ms, urgency: Urgency) -> Ms {
         let mut later = &self.0[self.count_ended(from)..];
         while let [next, rest @ ..] = later {
             if from < next.from && can_postpone(later, from + span, urgency) {
@@ -49,7 +49,7 @@ impl Timetable {
     }
 
     /// Adds a period, and postpones the periods that it would overlap.
-    pub fn reserve(&mut self, period: Period) {
+    pub(crate) fn reserve(&mut self, period: Period) {
         let (position, mut free_at) = (self.count_ended(period.from), period.until);
         for next in &mut self.0[position..] {
             let delay = (free_at - next.from).max(0);
@@ -60,7 +60,7 @@ impl Timetable {
     }
 
     /// Copies the periods of `other` that have not ended by the start of `period`, and adds that period.
-    pub fn try_out(&mut self, other: &Self, period: Period) {
+    pub(crate) fn try_out(&mut self, other: &Self, period: Period) {
         self.0.clear();
         self.0.extend_from_slice(&other.0[other.count_ended(period.from)..]);
         self.reserve(period);

@@ -4,6 +4,8 @@
 //! input. Unknown fields are ignored. Unknown `op`s and actions are preserved, so that a device can refuse them. See
 //! docs/devices/protocol.md for the specification, and tests/golden/protocol/ for an example of every message.
 
+#![warn(unreachable_pub)]
+
 mod cargo;
 pub mod cluster;
 mod cmd;

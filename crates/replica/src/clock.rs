@@ -93,7 +93,7 @@ impl ReplicatedClock {
 
     /// Returns true if no leader has sent its time yet. Older releases never send it. If the leader runs such a release, its entries are
     /// the only evidence that timekeeping was uninterrupted.
-    pub fn relies_on_entries(&self) -> bool {
+    pub(crate) fn relies_on_entries(&self) -> bool {
         !self.has_leader_time
     }
 
@@ -158,7 +158,7 @@ impl Default for SleepGuard {
 
 impl SleepGuard {
     /// Returns the time elapsed since `moment`, or None if the machine may have been suspended in the meantime.
-    pub fn age(&self, moment: Instant) -> Option<Duration> {
+    pub(crate) fn age(&self, moment: Instant) -> Option<Duration> {
         let mut sleep = self.0.lock();
         let offset_ms = offset_ms();
         if offset_ms > sleep.offset_ms + TOLERANCE_MS {

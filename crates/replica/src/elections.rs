@@ -57,13 +57,13 @@ struct Election {
 }
 
 impl Elections {
-    pub fn new(options: &Options) -> Self {
+    pub(crate) fn new(options: &Options) -> Self {
         let [timeout_min, timeout_max] = [options.election_min_ms, options.election_max_ms].map(Duration::from_millis);
         Self { timeout_min, timeout_max, state: Mutex::default(), is_stalled: AtomicBool::new(false) }
     }
 
     /// Records that a vote has been saved. A committed vote ends the elections.
-    pub fn note_vote(&self, vote: &Vote, now: Instant) {
+    pub(crate) fn note_vote(&self, vote: &Vote, now: Instant) {
         let (mut state, term) = (self.state.lock(), vote.leader_id.term);
         let failures = state.open.map_or(0, |last| last.failures.saturating_add(u32::from(last.term < term)));
         let open = (!vote.committed).then_some(Election { term, failures, voted_at: now });
@@ -71,13 +71,13 @@ impl Elections {
     }
 
     /// Records that this replica has given up the leader's lease, because the leader's process seemed dead.
-    pub fn note_alarm(&self, now: Instant) {
+    pub(crate) fn note_alarm(&self, now: Instant) {
         let mut state = self.state.lock();
         (state.alarm_at, state.refuted_at) = (Some(now), None);
     }
 
     /// Records a message from the leader. One that arrives just after an alarm may have been the dead leader's last.
-    pub fn note_leader(&self, now: Instant) {
+    pub(crate) fn note_leader(&self, now: Instant) {
         let mut state = self.state.lock();
         state.silence = Some(Duration::ZERO);
         state.heard_at = Some(now);
@@ -87,12 +87,12 @@ impl Elections {
     }
 
     /// Returns when the current leader was last heard. None if it has not been heard, or if this replica leads.
-    pub fn find_last_contact(&self) -> Option<Instant> {
+    pub(crate) fn find_last_contact(&self) -> Option<Instant> {
         self.state.lock().heard_at
     }
 
     /// Returns true if the alarm was false, and the leader's lease would be valid. openraft does not restore a lease within a term.
-    pub fn is_leader_alive(&self, now: Instant) -> bool {
+    pub(crate) fn is_leader_alive(&self, now: Instant) -> bool {
         self.state.lock().refuted_at.is_some_and(|at| now - at <= stretch(self.timeout_max))
     }
 
@@ -104,21 +104,21 @@ impl Elections {
     }
 
     /// Stops this leader's heartbeats and entries until it learns of an election. The others then need nothing from it to elect a leader.
-    pub fn abdicate(&self, now: Instant) {
+    pub(crate) fn abdicate(&self, now: Instant) {
         self.state.lock().abdicated_at = Some(now);
     }
 
-    pub fn has_abdicated(&self, now: Instant) -> bool {
+    pub(crate) fn has_abdicated(&self, now: Instant) -> bool {
         self.state.lock().abdicated_at.is_some_and(|at| now - at < ABDICATION * stretch(self.timeout_max))
     }
 
     /// Records whether this replica's work stands still, and returns the previous value.
-    pub fn note_stall(&self, is_stalled: bool) -> bool {
+    pub(crate) fn note_stall(&self, is_stalled: bool) -> bool {
         self.is_stalled.swap(is_stalled, Relaxed)
     }
 
     /// Returns true if this replica may ask for pre-votes.
-    pub fn may_campaign(&self, now: Instant) -> bool {
+    pub(crate) fn may_campaign(&self, now: Instant) -> bool {
         let open = self.state.lock().open;
         let is_election_over = open.is_none_or(|election| now - election.voted_at >= self.measure_allowance());
         let is_fit = !self.has_abdicated(now) && !self.is_stalled.load(Relaxed);
@@ -132,7 +132,7 @@ impl Elections {
     }
 
     /// Returns the timeout for a vote request. A late vote still counts until the next election has begun.
-    pub fn measure_request_limit(&self) -> Duration {
+    pub(crate) fn measure_request_limit(&self) -> Duration {
         2 * self.measure_allowance()
     }
 

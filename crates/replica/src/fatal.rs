@@ -22,7 +22,7 @@ impl Default for Fatal {
 
 impl Fatal {
     /// Records a fatal error and wakes all watchers. Only the first error is kept.
-    pub fn raise(&self, why: impl Into<String>) {
+    pub(crate) fn raise(&self, why: impl Into<String>) {
         let why: Arc<str> = why.into().into();
         self.0.send_if_modified(|reason| {
             let first = reason.is_none();
@@ -35,17 +35,17 @@ impl Fatal {
     }
 
     /// Returns the fatal error, if one has been raised.
-    pub fn reason(&self) -> Option<Arc<str>> {
+    pub(crate) fn reason(&self) -> Option<Arc<str>> {
         self.0.borrow().clone()
     }
 
     /// Returns a receiver whose value becomes Some when the replica must stop.
-    pub fn watch(&self) -> watch::Receiver<Option<Arc<str>>> {
+    pub(crate) fn watch(&self) -> watch::Receiver<Option<Arc<str>>> {
         self.0.subscribe()
     }
 
     /// Calls `raise` if `result` is an error, and returns `result` unchanged.
-    pub fn check<T, E: std::fmt::Display>(&self, doing: &str, result: Result<T, E>) -> Result<T, E> {
+    pub(crate) fn check<T, E: std::fmt::Display>(&self, doing: &str, result: Result<T, E>) -> Result<T, E> {
         if let Err(error) = &result {
             self.raise(format!("{doing}: {error}"));
         }

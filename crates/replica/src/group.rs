@@ -30,7 +30,7 @@ pub(super) struct Group {
 
 impl Group {
     /// Appends an entry to the log, and waits until it is applied on this node.
-    pub async fn write(self: &Arc<Self>, raft: &Raft, entry: Arc<Entry>) -> Written {
+    pub(crate) async fn write(self: &Arc<Self>, raft: &Raft, entry: Arc<Entry>) -> Written {
         let (done, written) = oneshot::channel();
         if self.join(Proposal(entry), done) {
             brigade_net::task::spawn_brief(send(self.clone(), raft.clone()));

@@ -9,6 +9,7 @@
 //!
 //! Startup: `open` → `identity` → `store` → `install` (completes an interrupted installation) → openraft → `server`.
 
+#![warn(unreachable_pub)]
 #![cfg_attr(not(test), warn(clippy::disallowed_methods))]
 
 pub mod backup;
@@ -50,7 +51,6 @@ pub use progress::{Stage, Stall};
 pub use propose::Proposed;
 pub use status::{LeaderInfo, Role, Status};
 pub use storage::archive::ArchiveRow;
-pub use storage::events::RING_INDICES;
 pub use storage::identity::{Error as IdentityError, Identity, VoteSeen};
 pub use storage::space::Space;
 pub use transport::server;

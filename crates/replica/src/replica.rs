@@ -32,7 +32,7 @@ pub(crate) struct Replica {
 }
 
 impl Replica {
-    pub fn new(kitchen: Kitchen, applied: u64, last_log_at_start: Option<u64>, conversion: Conversion) -> Self {
+    pub(crate) fn new(kitchen: Kitchen, applied: u64, last_log_at_start: Option<u64>, conversion: Conversion) -> Self {
         Self {
             clock: Mutex::new(ReplicatedClock::at_start(kitchen.now(), boottime_ms())),
             kitchen: RwLock::new(kitchen),
@@ -44,23 +44,23 @@ impl Replica {
     }
 
     /// Returns a read guard for the kitchen. No entry can be applied while the guard is held, so never hold it across an await.
-    pub fn kitchen(&self) -> RwLockReadGuard<'_, Kitchen> {
+    pub(crate) fn kitchen(&self) -> RwLockReadGuard<'_, Kitchen> {
         self.kitchen.read().expect("a panic during apply is fatal and ends the process")
     }
 
     /// Returns true while this replica has data from before `Rules::OLDEST`.
-    pub fn awaits_conversion(&self) -> bool {
+    pub(crate) fn awaits_conversion(&self) -> bool {
         !self.conversion.is_cut() && self.kitchen().is_outdated()
     }
 
     /// Runs `change` with exclusive access to the kitchen.
-    pub fn change<T>(&self, change: impl FnOnce(&mut Kitchen) -> T) -> T {
+    pub(crate) fn change<T>(&self, change: impl FnOnce(&mut Kitchen) -> T) -> T {
         change(&mut self.kitchen.write().expect("a panic during apply is fatal and ends the process"))
     }
 
     /// Announces that the entries up to `index` have been applied and written. First wakes the tasks that are waiting for that index, then
     /// notifies the observers.
-    pub fn publish(&self, index: u64, observed: impl IntoIterator<Item = Arc<Observed>>) {
+    pub(crate) fn publish(&self, index: u64, observed: impl IntoIterator<Item = Arc<Observed>>) {
         self.applied.send_replace(index);
         for entry in observed {
             // Sending fails only if there are no observers.
@@ -69,23 +69,23 @@ impl Replica {
     }
 
     /// Updates the clock after entries have been applied. See `ReplicatedClock::after_apply` for the meaning of `measured` and `stamp`.
-    pub fn update_clock(&self, measured: bool, stamp: Stamp) {
+    pub(crate) fn update_clock(&self, measured: bool, stamp: Stamp) {
         let at = self.kitchen().now();
         self.clock.lock().after_apply(at, measured, stamp, boottime_ms());
     }
 
     /// Records that the leader's messages carry its current time.
-    pub fn leader_sends_its_time(&self) {
+    pub(crate) fn leader_sends_its_time(&self) {
         self.clock.lock().leader_sends_its_time();
     }
 
     /// Sets the clock to the leader's time. `at` comes from a message that this replica has accepted.
-    pub fn follow_leader_time(&self, at: Millis) {
+    pub(crate) fn follow_leader_time(&self, at: Millis) {
         self.clock.lock().follow_leader_time(at, boottime_ms());
     }
 
     /// Returns true once a leader has sent its time. Leaders running earlier releases never do.
-    pub fn leaders_send_time(&self) -> bool {
+    pub(crate) fn leaders_send_time(&self) -> bool {
         !self.clock.lock().relies_on_entries()
     }
 
@@ -94,22 +94,22 @@ impl Replica {
     ///
     /// An entry that this node proposed is always accepted as proof. An entry from another node may predate an outage, so it is accepted
     /// only if two conditions hold: it arrived after this process started, and no leader has sent its current time yet.
-    pub fn proves_time(&self, index: u64, is_own: bool) -> bool {
+    pub(crate) fn proves_time(&self, index: u64, is_own: bool) -> bool {
         let clock = self.clock.lock();
         is_own || (clock.relies_on_entries() && Some(index) > self.last_log_at_start)
     }
 
-    pub fn anchor(&self) -> Anchor {
+    pub(crate) fn anchor(&self) -> Anchor {
         self.clock.lock().anchor()
     }
 
     /// Returns a receiver that tracks the applied index.
-    pub fn applied(&self) -> watch::Receiver<u64> {
+    pub(crate) fn applied(&self) -> watch::Receiver<u64> {
         self.applied.subscribe()
     }
 
     /// Subscribes to every entry that is applied from now on.
-    pub fn observe(&self) -> broadcast::Receiver<Arc<Observed>> {
+    pub(crate) fn observe(&self) -> broadcast::Receiver<Arc<Observed>> {
         self.observers.subscribe()
     }
 }

@@ -5,6 +5,8 @@
 //!
 //! Reading order: `history` (the rows of a period), `report` (the figures), `timeline`, `replay`.
 
+#![warn(unreachable_pub)]
+
 /// Builds a value of an API type. Those are `#[non_exhaustive]`, so another crate can't use a struct expression.
 macro_rules! build {
     ($type:ty { $($field:ident $(: $value:expr)?),* $(,)? }) => {{

@@ -20,25 +20,25 @@ impl FromIterator<Range<u64>> for Spans {
 }
 
 impl Spans {
-    pub fn iter(&self) -> impl Iterator<Item = Range<u64>> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = Range<u64>> {
         self.0.iter().cloned()
     }
 
-    pub fn sum_ms(&self) -> u64 {
+    pub(crate) fn sum_ms(&self) -> u64 {
         self.iter().map(|span| span.end - span.start).sum()
     }
 
     /// Returns the parts that lie within `window`.
-    pub fn clip(&self, window: Range<u64>) -> impl Iterator<Item = Range<u64>> {
+    pub(crate) fn clip(&self, window: Range<u64>) -> impl Iterator<Item = Range<u64>> {
         let later = &self.0[self.0.partition_point(|span| span.end <= window.start)..];
         later.iter().take_while(move |span| span.start < window.end).map(move |span| overlap(span, &window))
     }
 
-    pub fn contains(&self, wall: u64) -> bool {
+    pub(crate) fn contains(&self, wall: u64) -> bool {
         self.clip(wall..wall.saturating_add(1)).next().is_some()
     }
 
-    pub fn intersect(&self, other: &Self) -> Self {
+    pub(crate) fn intersect(&self, other: &Self) -> Self {
         other.iter().flat_map(|window| self.clip(window)).collect()
     }
 }

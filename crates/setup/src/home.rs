@@ -10,14 +10,14 @@ const SYSTEM_CONFIGURATION: &str = "/etc/brigade";
 const UNIT_DIRECTORIES: [&str; 3] = ["/etc/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Server {
+pub(crate) enum Server {
     Node,
     Backend,
 }
 
 impl Server {
     /// Returns the name of the systemd service, of its user, and of its directory in /var/lib.
-    pub fn service(self) -> &'static str {
+    pub(crate) fn service(self) -> &'static str {
         match self {
             Self::Node => "brigade",
             Self::Backend => "brigade-backend",
@@ -34,7 +34,7 @@ impl Server {
 
 /// The place of one server's files.
 #[derive(Clone, Debug)]
-pub struct Home {
+pub(crate) struct Home {
     pub server: Server,
     /// The directory for everything that the server writes.
     pub dir: PathBuf,
@@ -45,7 +45,7 @@ pub struct Home {
 
 impl Home {
     /// Returns the place for a new server. Root uses the service's paths if the service is installed.
-    pub fn choose(server: Server, dir: Option<&Path>) -> Result<Self> {
+    pub(crate) fn choose(server: Server, dir: Option<&Path>) -> Result<Self> {
         let unit = format!("{}.service", server.service());
         let is_installed = UNIT_DIRECTORIES.iter().any(|dir| Path::new(dir).join(&unit).exists());
         match Self::named(server, dir) {
@@ -56,12 +56,12 @@ impl Home {
     }
 
     /// Returns the place of this machine's server, if it has one.
-    pub fn find(server: Server, dir: Option<&Path>) -> Option<Self> {
+    pub(crate) fn find(server: Server, dir: Option<&Path>) -> Option<Self> {
         let usual = || Self::of_user(server).into_iter().chain([Self::of_system(server)]).find(Self::is_configured);
         Self::named(server, dir).or_else(usual).filter(Self::is_configured)
     }
 
-    pub fn of_system(server: Server) -> Self {
+    pub(crate) fn of_system(server: Server) -> Self {
         let (dir, config) = (Path::new("/var/lib").join(server.service()), Path::new(SYSTEM_CONFIGURATION));
         Self { server, dir, config: config.join(server.file()), is_system: true }
     }
@@ -80,15 +80,15 @@ impl Home {
         Self { server, config: dir.join(server.file()), dir, is_system: false }
     }
 
-    pub fn is_configured(&self) -> bool {
+    pub(crate) fn is_configured(&self) -> bool {
         self.config.exists()
     }
 
-    pub fn keys(&self) -> PathBuf {
+    pub(crate) fn keys(&self) -> PathBuf {
         self.dir.join("keys")
     }
 
-    pub fn data(&self) -> PathBuf {
+    pub(crate) fn data(&self) -> PathBuf {
         self.dir.join("data")
     }
 }

@@ -29,7 +29,7 @@ pub(super) const POLLED_ADVICE: &str = "The backend calls this kitchen. It needs
                                         present CA in the file that its key `ca` names: see docs/operate/backend.md.";
 
 #[derive(clap::Args)]
-pub struct Consent {
+pub(crate) struct Consent {
     /// Run the kitchen's backup.copy_command on this machine too
     #[arg(long)]
     keep_copy_command: bool,
@@ -37,7 +37,7 @@ pub struct Consent {
 
 /// The settings that have yet to be written, by dotted key.
 #[derive(Clone, Default)]
-pub struct Inherited {
+pub(crate) struct Inherited {
     values: BTreeMap<String, toml::Value>,
     /// The kitchen's copy command, if it was not taken.
     declined: Option<toml::Value>,
@@ -47,12 +47,12 @@ pub struct Inherited {
 
 impl Inherited {
     /// Returns the settings with which a new kitchen begins.
-    pub fn for_new_kitchen() -> Self {
+    pub(crate) fn for_new_kitchen() -> Self {
         Self { values: [("guests_keep_days".to_owned(), 90.into())].into(), ..Self::default() }
     }
 
     /// Ignores the keys that are not shared, and writes the files that the others name. `voucher` is the hash in the code.
-    pub fn adopt(settings: NodeSettings, home: &Home, consent: &Consent, voucher: Option<&str>) -> Result<Self> {
+    pub(crate) fn adopt(settings: NodeSettings, home: &Home, consent: &Consent, voucher: Option<&str>) -> Result<Self> {
         let known = select_inherited(settings, Rules::OLDEST).into_iter();
         let mut values: BTreeMap<String, toml::Value> =
             known.filter_map(|(key, json)| Some((key, serde_json::from_str(&json).ok()?))).collect();
@@ -77,7 +77,7 @@ impl Inherited {
     }
 
     /// Moves the settings for which a grant has fields into it.
-    pub fn complete_grant(&mut self, grant: &mut NodeGrant) {
+    pub(crate) fn complete_grant(&mut self, grant: &mut NodeGrant) {
         let mut take_text = |key: &str| self.values.remove(key).and_then(|value| value.try_into::<String>().ok());
         grant.title = take_text("site.title").or(grant.title.take());
         grant.time_zone = take_text("site.time_zone").unwrap_or(grant.time_zone.clone());
@@ -87,7 +87,7 @@ impl Inherited {
     }
 
     /// Writes the lines of one section, without its heading. The top level has an empty name.
-    pub fn write_lines(&self, text: &mut String, section: &str) -> std::fmt::Result {
+    pub(crate) fn write_lines(&self, text: &mut String, section: &str) -> std::fmt::Result {
         for (key, value) in &self.values {
             let (own, name) = key.split_once('.').unwrap_or(("", key));
             if own == section {
@@ -98,7 +98,7 @@ impl Inherited {
     }
 
     /// Writes the sections that `text` does not have yet.
-    pub fn write_sections(&self, text: &mut String) -> std::fmt::Result {
+    pub(crate) fn write_sections(&self, text: &mut String) -> std::fmt::Result {
         let sections: BTreeSet<&str> = self.values.keys().filter_map(|key| Some(key.split_once('.')?.0)).collect();
         for section in sections {
             let heading = format!("\n[{section}]\n");
@@ -110,7 +110,7 @@ impl Inherited {
         Ok(())
     }
 
-    pub fn print(&self, home: &Home) {
+    pub(crate) fn print(&self, home: &Home) {
         if !self.values.is_empty() {
             println!("Took the kitchen's settings: {}.", self.values.keys().cloned().collect::<Vec<_>>().join(", "));
         }
@@ -149,7 +149,7 @@ pub fn vouch_for_copy_command(code: &str) -> Option<String> {
 }
 
 /// Removes the voucher from a code, and returns its hash.
-pub fn take_voucher(code: &mut Code) -> Option<String> {
+pub(crate) fn take_voucher(code: &mut Code) -> Option<String> {
     let voucher = code.urls.pop_if(|url| url.starts_with(VOUCHER))?;
     Some(voucher[VOUCHER.len()..].to_owned())
 }

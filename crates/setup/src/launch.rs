@@ -10,7 +10,7 @@ use brigade_net::exit::{exit_code, format_error};
 use super::home::Home;
 
 /// Starts the server, and runs `finish` meanwhile. In the foreground, `serve` runs the server, and this function returns when it has ended.
-pub async fn launch(
+pub(crate) async fn launch(
     home: &Home,
     is_foreground: bool,
     has_restored: bool,

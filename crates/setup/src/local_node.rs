@@ -69,7 +69,7 @@ impl LocalNode {
     }
 }
 
-pub async fn read_response<T: DeserializeOwned>(request: RequestBuilder) -> Result<T> {
+pub(crate) async fn read_response<T: DeserializeOwned>(request: RequestBuilder) -> Result<T> {
     let response = request.send().await?;
     if response.status().is_success() {
         return Ok(response.json().await?);
@@ -79,7 +79,7 @@ pub async fn read_response<T: DeserializeOwned>(request: RequestBuilder) -> Resu
 }
 
 /// Repeats `attempt` until it succeeds. After `patience`, returns its last error.
-pub async fn retry<T, F: Future<Output = Result<T>>>(patience: Duration, attempt: impl Fn() -> F) -> Result<T> {
+pub(crate) async fn retry<T, F: Future<Output = Result<T>>>(patience: Duration, attempt: impl Fn() -> F) -> Result<T> {
     let limit = tokio::time::Instant::now() + patience;
     loop {
         match attempt().await {

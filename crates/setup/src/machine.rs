@@ -10,7 +10,7 @@ use brigade_net::address::{detect_address, find_source, is_own};
 use super::home::Home;
 
 /// The name under which other machines know this one.
-pub struct Host {
+pub(crate) struct Host {
     pub name: String,
     /// The address to listen on. It is unspecified if `name` is a host name, or the address of a router that forwards the ports.
     listen: IpAddr,
@@ -18,7 +18,7 @@ pub struct Host {
 
 impl Host {
     /// Uses the given name, or else the address from which this machine reaches `neighbour` (`host:port`), or else its only address.
-    pub fn find(given: Option<&str>, neighbour: Option<&str>) -> Result<Self> {
+    pub(crate) fn find(given: Option<&str>, neighbour: Option<&str>) -> Result<Self> {
         let Some(name) = given.map(|name| name.trim().trim_matches(['[', ']'])) else {
             let listen = neighbour.and_then(find_source).map_or_else(detect_address, Ok);
             let listen =
@@ -36,7 +36,7 @@ impl Host {
     }
 
     /// Binds a port, so that a conflict is found before anything is written. `flag` is the option that chooses another port.
-    pub fn reserve(&self, port: u16, flag: &str) -> Result<Port> {
+    pub(crate) fn reserve(&self, port: u16, flag: &str) -> Result<Port> {
         let listen = SocketAddr::new(self.listen, port);
         let socket = TcpListener::bind(listen).map_err(|error| match error.kind() {
             ErrorKind::AddrInUse => {
@@ -51,7 +51,7 @@ impl Host {
 }
 
 /// A port that is bound until this value is dropped.
-pub struct Port {
+pub(crate) struct Port {
     /// The address for other machines: `host:port`.
     pub address: String,
     pub listen: SocketAddr,
@@ -59,13 +59,13 @@ pub struct Port {
 }
 
 /// Root can open any port, but the service can't.
-pub fn check_ports(home: &Home, ports: &[u16]) -> Result<()> {
+pub(crate) fn check_ports(home: &Home, ports: &[u16]) -> Result<()> {
     let low = ports.iter().find(|port| home.is_system && (1..1024).contains(*port));
     low.map_or(Ok(()), |port| Err(anyhow!("the service may not open port {port}: choose one above 1023")))
 }
 
 /// A repeated command only starts the server, so it must not seem to accept another address.
-pub fn check_same_address(home: &Home, given: Option<&str>) -> Result<()> {
+pub(crate) fn check_same_address(home: &Home, given: Option<&str>) -> Result<()> {
     let Some(given) = given.map(|name| name.trim().trim_matches(['[', ']'])) else { return Ok(()) };
     let text = std::fs::read_to_string(&home.config).unwrap_or_default();
     let is_configured = text.contains(&format!("{given}:")) || text.contains(&format!("{given}]:"));

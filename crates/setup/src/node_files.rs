@@ -15,7 +15,7 @@ use super::inherited::Inherited;
 use super::machine::{Host, Port, check_ports};
 
 #[derive(clap::Args)]
-pub struct PortArgs {
+pub(crate) struct PortArgs {
     /// Port for the other nodes
     #[arg(long, value_name = "PORT", default_value_t = 7300)]
     peer_port: u16,
@@ -27,7 +27,7 @@ pub struct PortArgs {
     mqtt_port: u16,
 }
 
-pub struct Ports {
+pub(crate) struct Ports {
     pub peer: Port,
     pub api: Port,
     /// None for a witness.
@@ -35,7 +35,7 @@ pub struct Ports {
 }
 
 impl PortArgs {
-    pub fn reserve(&self, home: &Home, host: &Host, is_witness: bool) -> Result<Ports> {
+    pub(crate) fn reserve(&self, home: &Home, host: &Host, is_witness: bool) -> Result<Ports> {
         check_ports(home, &[self.peer_port, self.api_port, self.mqtt_port])?;
         let (peer, api) = (host.reserve(self.peer_port, "--peer-port")?, host.reserve(self.api_port, "--api-port")?);
         let broker = (!is_witness).then(|| host.reserve(self.mqtt_port, "--mqtt-port")).transpose()?;
@@ -43,7 +43,7 @@ impl PortArgs {
     }
 }
 
-pub fn write_keys(home: &Home, grant: &NodeGrant) -> Result<()> {
+pub(crate) fn write_keys(home: &Home, grant: &NodeGrant) -> Result<()> {
     for (name, text) in grant.files.iter().filter(|(name, _)| keys::is_granted(name)) {
         let (path, mode) =
             (home.keys().join(name), if name.ends_with(".pem") { files::PUBLIC } else { files::PRIVATE });
@@ -53,7 +53,7 @@ pub fn write_keys(home: &Home, grant: &NodeGrant) -> Result<()> {
 }
 
 /// Returns the text of the configuration file, after checking it against the keys that have been written.
-pub fn compose_configuration(
+pub(crate) fn compose_configuration(
     home: &Home,
     grant: &NodeGrant,
     ports: &Ports,
@@ -71,14 +71,14 @@ pub fn compose_configuration(
     Ok((text, config))
 }
 
-pub fn write_configuration(home: &Home, text: &str, mode: u32) -> Result<()> {
+pub(crate) fn write_configuration(home: &Home, text: &str, mode: u32) -> Result<()> {
     let write =
         || home.config.parent().map_or(Ok(()), std::fs::create_dir_all).and(files::replace(&home.config, text, mode));
     write().with_context(|| format!("can't write {}", home.config.display()))
 }
 
 /// Formats a string for TOML.
-pub fn quote(text: impl AsRef<Path>) -> toml::Value {
+pub(crate) fn quote(text: impl AsRef<Path>) -> toml::Value {
     toml::Value::from(text.as_ref().to_string_lossy().into_owned())
 }
 

@@ -15,7 +15,7 @@ use super::home::Home;
 const TRACES: [&str; 4] = ["keys", "data", "identity.json", "brigade.db"];
 
 #[derive(Serialize, Deserialize)]
-pub struct Record {
+pub(crate) struct Record {
     /// The kitchen or backend that the directory belongs to.
     owner: String,
     /// Hash of the code with which the command was run.
@@ -30,7 +30,7 @@ pub struct Record {
 }
 
 /// An exclusive claim on a directory.
-pub struct Progress {
+pub(crate) struct Progress {
     pub home: Home,
     pub record: Record,
     _lock: File,
@@ -38,7 +38,7 @@ pub struct Progress {
 
 impl Progress {
     /// Claims the directory for `owner`. Fails if it holds anything else, or if another command is running there.
-    pub fn begin(home: Home, owner: &str, code: &str) -> Result<Self> {
+    pub(crate) fn begin(home: Home, owner: &str, code: &str) -> Result<Self> {
         let shown = home.dir.display();
         let unusable =
             || format!("can't use {shown}: run this command as root, or choose another directory with --dir");
@@ -80,25 +80,25 @@ impl Progress {
         serde_json::from_slice(&bytes).map(Some).with_context(damaged)
     }
 
-    pub fn save(&self) -> Result<()> {
+    pub(crate) fn save(&self) -> Result<()> {
         let path = locate_record(&self.home);
         let written = files::replace(&path, serde_json::to_vec(&self.record)?, files::PRIVATE);
         written.with_context(|| format!("can't write {}", path.display()))
     }
 
-    pub fn complete(&mut self) -> Result<()> {
+    pub(crate) fn complete(&mut self) -> Result<()> {
         self.record.is_complete = true;
         self.save()
     }
 
     /// Creates an empty key directory, and removes what an interrupted attempt has left. Call this only while there is no configuration.
-    pub fn start_over(&self) -> Result<()> {
+    pub(crate) fn start_over(&self) -> Result<()> {
         self.remove_files()?;
         Ok(files::create_private_directory(&self.home.keys())?)
     }
 
     /// Leaves the directory as it was found, unless a configuration has been written.
-    pub fn abandon(self) {
+    pub(crate) fn abandon(self) {
         if !self.home.is_configured() && self.remove_files().is_ok() {
             // The directory stays if it has other contents.
             let _ = fs::remove_file(locate_record(&self.home)).and_then(|()| fs::remove_dir(&self.home.dir));
@@ -120,7 +120,7 @@ fn locate_record(home: &Home) -> PathBuf {
     home.dir.join("setup.json")
 }
 
-pub fn describe_occupied(home: &Home) -> anyhow::Error {
+pub(crate) fn describe_occupied(home: &Home) -> anyhow::Error {
     let what = match home.server {
         super::home::Server::Node => "a kitchen",
         super::home::Server::Backend => "a backend",

@@ -20,7 +20,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// Returns once the kitchen has confirmed that no invitation works.
 ///
 /// An expired one would work again with a wrong clock. A used code for a node stays good for a repeated request, which gets the new keys.
-pub async fn revoke_invitations(node: &LocalNode) -> Result<()> {
+pub(crate) async fn revoke_invitations(node: &LocalNode) -> Result<()> {
     let works =
         |view: &InvitationView| !view.revoked && (view.used < view.uses || serde_json::json!(view.kind) == "node");
     let revoke_all = async || {
@@ -44,7 +44,7 @@ pub async fn revoke_invitations(node: &LocalNode) -> Result<()> {
 }
 
 /// Lists what a thief may still know, each with its cure, and asks for a backup of the present state.
-pub async fn print_exposed_secrets(node: &LocalNode) -> Result<()> {
+pub(crate) async fn print_exposed_secrets(node: &LocalNode) -> Result<()> {
     let tokens: Items<TokenView> = read(node, "/v1/tokens").await?;
     let webhooks: Webhooks = read(node, "/v1/webhooks").await?;
     let backend: ConnectionView = read(node, "/v1/backend/connection").await?;

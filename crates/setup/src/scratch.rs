@@ -11,7 +11,7 @@ const GROWTH: u64 = 3;
 const RESERVE_BYTES: u64 = 512 << 20;
 
 /// Creates a private directory, which is deleted with the result.
-pub fn create_scratch(backup: &Path) -> io::Result<TempDir> {
+pub(crate) fn create_scratch(backup: &Path) -> io::Result<TempDir> {
     let parent = std::env::temp_dir();
     let needed = GROWTH * std::fs::metadata(backup)?.len() + RESERVE_BYTES;
     let disk = rustix::fs::statvfs(&parent)?;

@@ -5,12 +5,12 @@ use brigade_simulate::compare::{Comparison, Figure, Summary, format_amount};
 use super::show::align;
 
 /// Returns the headline and its explanation, with one or two sentences per line.
-pub fn format_answer(comparison: &Comparison) -> String {
+pub(crate) fn format_answer(comparison: &Comparison) -> String {
     [comparison.headline()].into_iter().chain(comparison.explain()).map(|sentence| sentence + "\n").collect()
 }
 
 /// Returns the short table with its legend. Omits the columns that are empty in all rows.
-pub fn format_table(comparison: &Comparison) -> String {
+pub(crate) fn format_table(comparison: &Comparison) -> String {
     let column = |title: &str, cell: &dyn Fn(&Summary) -> String| -> Vec<String> {
         [title.to_owned()].into_iter().chain(comparison.lines.iter().map(cell)).collect()
     };

@@ -16,7 +16,7 @@ use super::replay::{Day, parse_zone};
 use crate::floor::parse_line;
 
 /// Valid values of `--demand`.
-pub const DEMAND_PERCENT: RangeInclusive<i64> = 10..=300;
+pub(crate) const DEMAND_PERCENT: RangeInclusive<i64> = 10..=300;
 
 #[derive(clap::Args, Clone, Debug)]
 pub struct Args {
@@ -234,12 +234,12 @@ impl From<Policy> for NMinusOne {
 impl Args {
     /// Returns the line layouts to simulate, without duplicates and in the order in which they were specified. `recorded` is the layout of
     /// the kitchen being replayed.
-    pub fn lines_or(&self, recorded: Option<LinePlan>) -> Vec<LinePlan> {
+    pub(crate) fn lines_or(&self, recorded: Option<LinePlan>) -> Vec<LinePlan> {
         let default = recorded.or("2/4/2".parse().ok()).filter(|_| self.line.is_empty() && !self.is_new_kitchen());
         without_duplicates(default.iter().chain(&self.line).chain(&self.compare))
     }
 
-    pub fn has_line(&self) -> bool {
+    pub(crate) fn has_line(&self) -> bool {
         !self.line.is_empty()
     }
 
@@ -249,7 +249,7 @@ impl Args {
     }
 
     /// Returns all policies without duplicates.
-    pub fn policies(&self) -> Vec<Policy> {
+    pub(crate) fn policies(&self) -> Vec<Policy> {
         without_duplicates(self.policy.iter())
     }
 
@@ -271,7 +271,7 @@ impl Args {
     }
 
     /// Returns true if device behaviour depends on the seed.
-    pub fn varies_with_seed(&self) -> bool {
+    pub(crate) fn varies_with_seed(&self) -> bool {
         self.noise > 0.0 || self.robots_mtbf_min.is_some() || self.ovens_mtbf_min.is_some()
     }
 
@@ -280,7 +280,7 @@ impl Args {
     }
 }
 
-pub fn without_duplicates<'a, T: Copy + PartialEq + 'a>(all: impl Iterator<Item = &'a T>) -> Vec<T> {
+pub(crate) fn without_duplicates<'a, T: Copy + PartialEq + 'a>(all: impl Iterator<Item = &'a T>) -> Vec<T> {
     let mut once = Vec::new();
     for one in all {
         if !once.contains(one) {

@@ -8,7 +8,7 @@ use brigade_simulate::plan::Arrival;
 use brigade_simulate::words::{count, list_some};
 
 /// Returns a note if the line changes the baking time of an ordered recipe. `menu` has the original times.
-pub fn describe_changed_times(line: LinePlan, menu: &[Recipe], arrivals: &[Arrival]) -> Option<String> {
+pub(crate) fn describe_changed_times(line: LinePlan, menu: &[Recipe], arrivals: &[Arrival]) -> Option<String> {
     let belt = line.conveyor?;
     let ordered: BTreeSet<_> = arrivals.iter().flat_map(|arrival| &arrival.items).collect();
     let changed: Vec<&Recipe> =

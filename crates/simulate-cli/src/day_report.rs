@@ -30,7 +30,7 @@ struct Days {
     calendar: Calendar,
 }
 
-pub fn print_report(args: &Args, scenario: &Scenario) -> Result<()> {
+pub(crate) fn print_report(args: &Args, scenario: &Scenario) -> Result<()> {
     let file = scenario.orders.as_file().context("--report needs --orders FILE")?;
     let days = Days::select(file, args.time_zone.clone().unwrap_or(TimeZone::UTC))?;
     let plan = scenario.plan(args, scenario.lines[0], scenario.policies[0], args.seed)?;

@@ -24,7 +24,7 @@ const RANDOM_PIZZAS_MAX: f64 = 1_000_000.0;
 
 /// Source of the orders.
 #[derive(Clone)]
-pub enum Orders {
+pub(crate) enum Orders {
     /// The given number of pizzas, all ordered at the start.
     AtOnce(usize),
     /// Orders that arrive randomly at the given rate. They are generated from each run's seed.
@@ -37,7 +37,7 @@ pub enum Orders {
 
 impl Orders {
     /// Selects the source from the arguments.
-    pub fn of(args: &Args, menu: &Menu, line: Option<LinePlan>) -> Result<Self> {
+    pub(crate) fn of(args: &Args, menu: &Menu, line: Option<LinePlan>) -> Result<Self> {
         if let Some(pizzas) = args.at_once {
             return Ok(Self::AtOnce(pizzas as usize));
         }
@@ -55,7 +55,7 @@ impl Orders {
     }
 
     /// Returns the orders for a run.
-    pub fn arrivals(&self, menu: &[Recipe], seed: u64) -> Result<Vec<Arrival>> {
+    pub(crate) fn arrivals(&self, menu: &[Recipe], seed: u64) -> Result<Vec<Arrival>> {
         let arrivals = match self {
             Self::AtOnce(pizzas) => at_once(menu, *pizzas, None),
             Self::AtRate(Random { rate, peak: None, .. }) => at_rate(menu, *rate, seed),
@@ -71,7 +71,7 @@ impl Orders {
 
     /// Returns the number of recipes to generate for the reference menu: one per pizza. Returns None unless all pizzas are ordered at the
     /// start.
-    pub fn recipes_wanted(&self) -> Option<usize> {
+    pub(crate) fn recipes_wanted(&self) -> Option<usize> {
         match self {
             Self::AtOnce(pizzas) => Some(*pizzas),
             Self::AtRate(_) | Self::File(_) | Self::Replay(_) => None,
@@ -79,7 +79,7 @@ impl Orders {
     }
 
     /// Returns the time of day at which the runs start, if known.
-    pub fn start_ms(&self) -> Option<Millis> {
+    pub(crate) fn start_ms(&self) -> Option<Millis> {
         match self {
             Self::AtOnce(_) => None,
             Self::AtRate(random) => random.start_ms,
@@ -88,7 +88,7 @@ impl Orders {
         }
     }
 
-    pub fn as_file(&self) -> Option<&FileOrders> {
+    pub(crate) fn as_file(&self) -> Option<&FileOrders> {
         match self {
             Self::File(orders) => Some(orders),
             Self::AtOnce(_) | Self::AtRate(_) | Self::Replay(_) => None,
@@ -96,17 +96,17 @@ impl Orders {
     }
 
     /// Returns the calendar of a file that has times of day.
-    pub fn find_calendar(&self) -> Option<Calendar> {
+    pub(crate) fn find_calendar(&self) -> Option<Calendar> {
         self.as_file().and_then(|orders| orders.file.select_arrivals(orders.day).1)
     }
 
     /// Returns the calendar of a file that has dates.
-    pub fn find_dates(&self) -> Option<Calendar> {
+    pub(crate) fn find_dates(&self) -> Option<Calendar> {
         self.find_calendar().filter(|calendar| calendar.first_day.is_some())
     }
 
     /// Returns a description for the report.
-    pub fn name(&self) -> String {
+    pub(crate) fn name(&self) -> String {
         match self {
             Self::AtOnce(pizzas) => format!("{pizzas} pizzas ordered at the start"),
             Self::AtRate(random) => random.name(),
@@ -119,7 +119,7 @@ impl Orders {
 
 /// Parameters of random orders.
 #[derive(Clone)]
-pub struct Random {
+pub(crate) struct Random {
     pub rate: Rate,
     /// Time of day at which ordering starts.
     start_ms: Option<Millis>,

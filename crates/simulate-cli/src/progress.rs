@@ -9,7 +9,7 @@ use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 /// Interval between progress lines, in seconds. Commands that finish sooner print nothing.
 const INTERVAL_S: u64 = 5;
 
-pub struct Progress {
+pub(crate) struct Progress {
     bar: ProgressBar,
     begun: Instant,
     /// Time at which the last progress line was printed, as the number of `INTERVAL_S` intervals since the start.
@@ -17,20 +17,20 @@ pub struct Progress {
 }
 
 impl Progress {
-    pub fn start() -> Self {
+    pub(crate) fn start() -> Self {
         let style = ProgressStyle::with_template("{bar:30} {msg}: {pos} of {len} pizzas, {elapsed}");
         let bar = ProgressBar::new(0).with_style(style.expect("the template is valid"));
         Self { bar: bar.with_finish(ProgressFinish::AndClear), begun: Instant::now(), printed: AtomicU64::new(0) }
     }
 
     /// Resets the progress bar, and sets its label for the next batch of runs.
-    pub fn begin(&self, what: String) {
+    pub(crate) fn begin(&self, what: String) {
         self.bar.set_position(0);
         self.bar.set_message(what);
     }
 
     /// Shows the progress of the current runs. Always returns `Continue`, so the runs are never cancelled.
-    pub fn show(&self, packed: u64, total: u64) -> ControlFlow<()> {
+    pub(crate) fn show(&self, packed: u64, total: u64) -> ControlFlow<()> {
         self.bar.set_length(total);
         self.bar.set_position(packed);
         if self.bar.is_hidden() && self.is_line_due(self.begun.elapsed()) {

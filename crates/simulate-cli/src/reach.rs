@@ -24,7 +24,7 @@ struct Score {
 }
 
 /// Finds the smallest line that meets the target, and returns its simulation runs. The search uses only the first policy.
-pub fn search(args: &Args, scenario: &Scenario, rate: f64, progress: &Progress) -> Result<Vec<Run>> {
+pub(crate) fn search(args: &Args, scenario: &Scenario, rate: f64, progress: &Progress) -> Result<Vec<Run>> {
     let smallest = scenario.owned.unwrap_or_else(|| "1/1/1".parse().expect("1/1/1 is a line"));
     let start = grow_to_rate(smallest, &scenario.recipes(args.seed), rate);
     let start = start.with_context(|| format!("no line can make {rate} pizzas an hour: use a lower --reach"))?;

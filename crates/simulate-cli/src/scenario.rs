@@ -19,7 +19,7 @@ const SEEDS: u64 = 10;
 
 /// Parameters for all runs of one command.
 #[derive(Clone)]
-pub struct Scenario {
+pub(crate) struct Scenario {
     /// Lines to simulate, starting with the existing one. May be empty if `--reach` is used to plan a new kitchen.
     pub lines: Vec<LinePlan>,
     /// The existing line. None if `--reach` is used to plan a new kitchen.
@@ -34,7 +34,7 @@ pub struct Scenario {
 }
 
 /// Reads the menu and the orders.
-pub async fn scenario(args: &Args) -> Result<Scenario> {
+pub(crate) async fn scenario(args: &Args) -> Result<Scenario> {
     let lacks_export = args.orders.is_none() && args.export.to_options(None).is_for_export();
     ensure!(!lacks_export, "--columns, --date-order and --ignore describe an export: add --orders FILE");
     let named = args.menu.as_deref().map(Menu::read).transpose()?;
@@ -62,7 +62,7 @@ pub async fn scenario(args: &Args) -> Result<Scenario> {
 
 impl Scenario {
     /// Returns the seeds to run. Random scenarios use several by default, because a single two-hour run is too noisy.
-    pub fn seeds(&self, args: &Args) -> std::ops::Range<u64> {
+    pub(crate) fn seeds(&self, args: &Args) -> std::ops::Range<u64> {
         let has_random_orders = matches!(self.orders, Orders::AtRate(_)) || self.demand_percent != 100;
         let is_random = args.varies_with_seed() || matches!(self.menu, Menu::Reference) || has_random_orders;
         let has_many_days = self.orders.as_file().is_some_and(|orders| orders.count_days() as u64 >= SEEDS);
@@ -70,7 +70,7 @@ impl Scenario {
     }
 
     /// Returns the plan for one run.
-    pub fn plan(&self, args: &Args, line: LinePlan, policy: Policy, seed: u64) -> Result<Plan> {
+    pub(crate) fn plan(&self, args: &Args, line: LinePlan, policy: Policy, seed: u64) -> Result<Plan> {
         let menu = self.menu.adapt(self.recipes(seed), line);
         let arrivals = arrivals::scale(self.orders.arrivals(&menu, seed)?, self.demand_percent, seed);
         if arrivals.is_empty() {
@@ -92,14 +92,14 @@ impl Scenario {
     }
 
     /// Returns the menu, and the recipes with default times for the other dishes in a file.
-    pub fn recipes(&self, seed: u64) -> Vec<Recipe> {
+    pub(crate) fn recipes(&self, seed: u64) -> Vec<Recipe> {
         let mut recipes = self.menu.recipes(self.orders.recipes_wanted(), seed);
         recipes.extend(self.orders.as_file().iter().flat_map(|orders| orders.file.added.iter().cloned()));
         recipes
     }
 
     /// Returns a note for each kind of conveyor in `lines` that changes the menu. The counts are those of the first seed.
-    pub fn describe_menu_changes(&self, args: &Args, lines: &[LinePlan]) -> Result<Vec<String>> {
+    pub(crate) fn describe_menu_changes(&self, args: &Args, lines: &[LinePlan]) -> Result<Vec<String>> {
         let is_new = |(n, line): &(usize, &LinePlan)| lines[..*n].iter().all(|other| other.conveyor != line.conveyor);
         let (menu, mut notes) = (self.recipes(args.seed), Vec::new());
         for (_, line) in lines.iter().enumerate().filter(is_new).filter(|(_, line)| line.conveyor.is_some()) {
@@ -109,7 +109,7 @@ impl Scenario {
         Ok(notes)
     }
 
-    pub fn goal(&self, args: &Args) -> Goal {
+    pub(crate) fn goal(&self, args: &Args) -> Goal {
         let rate = match &self.orders {
             Orders::AtRate(random) => Some(random.rate.pizzas_per_hour * f64::from(self.demand_percent) / 100.0),
             Orders::AtOnce(_) | Orders::File(_) | Orders::Replay(_) => None,
@@ -118,7 +118,7 @@ impl Scenario {
     }
 
     /// Returns the goal, prices and other parameters needed to recommend a line.
-    pub fn question<'a>(
+    pub(crate) fn question<'a>(
         &self,
         args: &Args,
         menu: &'a [Recipe],
@@ -131,7 +131,7 @@ impl Scenario {
     }
 
     /// Returns a description of the orders for the report.
-    pub fn describe_orders(&self) -> String {
+    pub(crate) fn describe_orders(&self) -> String {
         match self.demand_percent {
             100 => self.orders.name(),
             percent => format!("{}, scaled to {percent}%", self.orders.name()),

@@ -17,7 +17,7 @@ use super::args::{Args, Policy};
 use super::order_file::FileOrders;
 use super::{Scenario, mean};
 
-pub struct Run {
+pub(crate) struct Run {
     pub line: LinePlan,
     pub policy: Policy,
     pub seed: u64,
@@ -26,12 +26,12 @@ pub struct Run {
 }
 
 /// Summarizes the runs for one combination of production line and policy.
-pub fn summarize(runs: &[Run]) -> Summary {
+pub(crate) fn summarize(runs: &[Run]) -> Summary {
     Summary::new(runs[0].line, runs[0].policy.as_str(), &runs.iter().map(|run| &run.outcome).collect::<Vec<_>>())
 }
 
 /// All runs, with their common parameters.
-pub struct Report {
+pub(crate) struct Report {
     about: About,
     runs: Vec<Run>,
     comparison: Option<Comparison>,
@@ -77,7 +77,7 @@ impl Read {
 
 /// Results for one combination of production line and policy, averaged over all seeds. Times are in milliseconds.
 #[derive(Debug, Serialize)]
-pub struct Row {
+pub(crate) struct Row {
     line: String,
     policy: &'static str,
     orders: f64,
@@ -142,7 +142,7 @@ impl<'a> RunView<'a> {
 }
 
 impl Report {
-    pub fn new(args: &Args, scenario: &Scenario) -> Self {
+    pub(crate) fn new(args: &Args, scenario: &Scenario) -> Self {
         let about = About {
             menu: scenario.menu.name(),
             orders: scenario.describe_orders(),
@@ -156,39 +156,39 @@ impl Report {
         Self { about, runs: Vec::new(), comparison: None, calendar: scenario.orders.find_calendar() }
     }
 
-    pub fn add_notes(&mut self, notes: Vec<String>) {
+    pub(crate) fn add_notes(&mut self, notes: Vec<String>) {
         self.about.notes.extend(notes);
     }
 
-    pub fn notes(&self) -> &[String] {
+    pub(crate) fn notes(&self) -> &[String] {
         &self.about.notes
     }
 
     /// Adds the runs for one combination of production line and policy.
-    pub fn add(&mut self, runs: Vec<Run>) {
+    pub(crate) fn add(&mut self, runs: Vec<Run>) {
         self.runs.extend(runs);
     }
 
     /// Compares the production lines. Must be called after the last call to `add`.
-    pub fn compare(&mut self, question: &Question) {
+    pub(crate) fn compare(&mut self, question: &Question) {
         self.comparison = Some(Comparison::new(self.groups().map(summarize).collect(), question));
     }
 
-    pub fn comparison(&self) -> &Comparison {
+    pub(crate) fn comparison(&self) -> &Comparison {
         self.comparison.as_ref().expect("the lines are compared before they are shown")
     }
 
-    pub fn first_run_of_choice(&self) -> &Run {
+    pub(crate) fn first_run_of_choice(&self) -> &Run {
         &self.groups().nth(self.comparison().verdict.choice).expect("the chosen line has a group of runs")[0]
     }
 
-    pub fn describe_assumptions(&self) -> String {
+    pub(crate) fn describe_assumptions(&self) -> String {
         // The caller ends the last sentence.
         format!("{}. {}", self.about.sentence(), self.about.notes.join(" ")).trim_end_matches(['.', ' ']).to_owned()
     }
 
     /// Prints the report to standard output. A closed pipe (`| head`) is not an error.
-    pub fn print(&self, args: &Args) -> io::Result<()> {
+    pub(crate) fn print(&self, args: &Args) -> io::Result<()> {
         let text = match (args.json, args.details) {
             (true, _) => self.json() + "\n",
             (false, true) => format!("{}\n{}", format_answer(self.comparison()), self.text()),
@@ -209,7 +209,7 @@ impl Report {
         self.groups().map(|runs| Row::of(runs, self.calendar)).collect()
     }
 
-    pub fn json(&self) -> String {
+    pub(crate) fn json(&self) -> String {
         let runs = self.runs.iter().enumerate().map(|(n, run)| RunView::of(run, n == 0)).collect();
         let (comparison, answer) = (self.comparison(), format_answer(self.comparison()).trim_end().replace('\n', " "));
         let all = FullReport { answer, comparison, about: &self.about, rows: self.rows(), runs };
@@ -217,13 +217,13 @@ impl Report {
     }
 
     /// Returns the full table of results.
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         let rows =
             [HEAD.map(str::to_owned)].into_iter().chain(self.rows().iter().map(Row::cells)).map(Vec::from).collect();
         format!("{}\n\n{}{}", self.introduce_table(), align(rows), self.warnings())
     }
 
-    pub fn short_text(&self) -> String {
+    pub(crate) fn short_text(&self) -> String {
         format!("{}\n\n{}{}", self.introduce_table(), format_table(self.comparison()), self.warnings())
     }
 
@@ -375,7 +375,7 @@ impl Row {
 }
 
 /// Formats aligned plain text, like `brigade ctl`.
-pub fn align(rows: Vec<Vec<String>>) -> String {
+pub(crate) fn align(rows: Vec<Vec<String>>) -> String {
     let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
     let widths: Vec<usize> = (0..rows[0].len()).map(width).collect();
     let line = |row: &Vec<String>| {

@@ -25,7 +25,7 @@ pub struct Calendar {
 
 impl Calendar {
     /// Returns the business day of a time in the run.
-    pub fn find_date(&self, at: Millis) -> Option<Date> {
+    pub(crate) fn find_date(&self, at: Millis) -> Option<Date> {
         Some(self.first_day?.saturating_add(SignedDuration::from_hours((at / DAY_MS * 24) as i64)))
     }
 

@@ -4,6 +4,8 @@
 //! which never fails, and devices act on instructions immediately. To simulate consensus, brokers and clocks as well, use
 //! `tools/simulation`. The same plan and seed always give the same result.
 
+#![warn(unreachable_pub)]
+
 pub mod arrivals;
 pub mod batch;
 pub mod chance;
@@ -29,5 +31,6 @@ pub mod worst;
 pub use floor::Floor;
 pub use plan::{BadPlan, LinePlan, Plan};
 pub use result::Outcome;
-pub use run::{record_log, run, run_while};
+pub(crate) use run::run_while;
+pub use run::{record_log, run};
 pub use stepping::{Backup, SteppedKitchen};

@@ -16,7 +16,7 @@ const TYPICAL_MS: Millis = 200;
 
 /// A task on the device, with its progress.
 #[derive(Clone, Debug)]
-pub struct Work {
+pub(crate) struct Work {
     pub task: Task,
     pub state: TaskState,
     pub started_at: Millis,
@@ -26,7 +26,7 @@ pub struct Work {
 
 /// A robot, an oven or a camera.
 #[derive(Clone, Debug)]
-pub struct Machine {
+pub(crate) struct Machine {
     pub id: DeviceId,
     pub facts: Facts,
     pub boot: u64,
@@ -42,7 +42,7 @@ pub struct Machine {
 
 impl Machine {
     /// Creates a device that has just been switched on.
-    pub fn new(id: String, kind: DeviceKind, lanes: u32) -> Self {
+    pub(crate) fn new(id: String, kind: DeviceKind, lanes: u32) -> Self {
         let action = |a: &Action| ActionFact { action: *a, typ_ms: TYPICAL_MS, max_ms: 3_600_000 };
         let facts = Facts {
             kind,
@@ -75,26 +75,26 @@ impl Machine {
     }
 
     /// Creates a device like one of a line file. Its times come from the recipes.
-    pub fn like(device: &brigade_kitchen::Device) -> Self {
+    pub(crate) fn like(device: &brigade_kitchen::Device) -> Self {
         let mut machine = Self::new(device.id.to_string(), device.facts.kind, 1);
         machine.facts.actions.retain(|fact| device.facts.can(fact.action));
         // A failed machine is off, so the simulated person moves it out of the way.
         Self { facts: Facts { actions: machine.facts.actions, home: None, ..device.facts.clone() }, ..machine }
     }
 
-    pub fn is_robot(&self) -> bool {
+    pub(crate) fn is_robot(&self) -> bool {
         self.facts.kind.is_robot()
     }
 
     /// Accepts a task. The task starts immediately, unless it is a bake and the slot is still empty.
-    pub fn accept(&mut self, instruction: InstructionId, task: Task) {
+    pub(crate) fn accept(&mut self, instruction: InstructionId, task: Task) {
         let work = Work { task, state: TaskState::Waiting, started_at: 0, takes_ms: 0, code: String::new() };
         self.tasks.insert(work.task.attempt, work);
         self.record_result(instruction, CommandResult::Done);
     }
 
     /// Cancels a task if possible. Loads, unloads, discards and conveyor bakes can't be cancelled once they have started.
-    pub fn cancel(&mut self, instruction: InstructionId, attempt: AttemptId) {
+    pub(crate) fn cancel(&mut self, instruction: InstructionId, attempt: AttemptId) {
         if let Some(work) = self.tasks.get_mut(&attempt) {
             let moves = matches!(work.task.action, Action::Load | Action::Unload | Action::Discard)
                 || self.facts.conveyor.is_some();
@@ -111,7 +111,7 @@ impl Machine {
     }
 
     /// Records the result of an instruction. Only the last 16 results are kept.
-    pub fn record_result(&mut self, instruction: InstructionId, result: CommandResult) {
+    pub(crate) fn record_result(&mut self, instruction: InstructionId, result: CommandResult) {
         if self.results.len() >= 16 {
             self.results.remove(0);
         }
@@ -120,7 +120,7 @@ impl Machine {
     }
 
     /// Returns the tasks that can start now.
-    pub fn startable(&self) -> Vec<AttemptId> {
+    pub(crate) fn startable(&self) -> Vec<AttemptId> {
         let may = |d: &&Work| {
             let ready = d.task.after.is_none() || self.holds.contains_key(&d.task.lane);
             d.state == TaskState::Waiting && ready
@@ -129,7 +129,7 @@ impl Machine {
     }
 
     /// Restarts the device after a failure. It comes back with a new boot ID and empty lanes, as if a person had cleared it.
-    pub fn restart(&mut self) {
+    pub(crate) fn restart(&mut self) {
         self.boot += 1;
         self.rev = 0;
         self.is_up = true;
@@ -140,7 +140,7 @@ impl Machine {
     }
 
     /// Returns a report of the device's whole state.
-    pub fn report(&mut self, fence: Epoch) -> Report {
+    pub(crate) fn report(&mut self, fence: Epoch) -> Report {
         self.rev += 1;
         self.is_changed = false;
         let task = |d: &Work| TaskReport {

@@ -8,7 +8,7 @@ use super::result::{OrderResult, Span, measure_orders, quantile};
 use super::{Outcome, Plan};
 
 /// Returns the outcome of `plan`. Each day is given with the time at which it starts. There must be at least one day.
-pub fn merge_days(plan: &Plan, days: Vec<(Millis, Outcome)>) -> Outcome {
+pub(crate) fn merge_days(plan: &Plan, days: Vec<(Millis, Outcome)>) -> Outcome {
     let sum = |of: fn(&Outcome) -> u64| days.iter().map(|(_, day)| of(day)).sum::<u64>();
     let (packed, makespan_ms, lower_bound_ms) = (sum(|o| o.packed), sum(|o| o.makespan_ms), sum(|o| o.lower_bound_ms));
     let order_results: Vec<OrderResult> =

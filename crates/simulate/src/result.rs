@@ -52,7 +52,7 @@ pub struct OrderResult {
 
 impl OrderResult {
     /// Returns the time between the first and the last packed pizza. None for a single pizza or an unfinished order.
-    pub fn measure_spread_ms(&self) -> Option<Millis> {
+    pub(crate) fn measure_spread_ms(&self) -> Option<Millis> {
         Some(self.ready_at.filter(|_| self.pizzas > 1)? - self.first_packed_at?)
     }
 }
@@ -130,7 +130,7 @@ pub(super) struct Tally {
 }
 
 impl Tally {
-    pub fn placed(&mut self, id: OrderId, arrival: &Arrival, now: Millis, reply: &Reply, kitchen: &Kitchen) {
+    pub(crate) fn placed(&mut self, id: OrderId, arrival: &Arrival, now: Millis, reply: &Reply, kitchen: &Kitchen) {
         match reply {
             Reply::Refused(why) => {
                 self.refused += 1;
@@ -156,7 +156,7 @@ impl Tally {
         }
     }
 
-    pub fn count(&mut self, events: &[Event], now: Millis) {
+    pub(crate) fn count(&mut self, events: &[Event], now: Millis) {
         for event in events {
             match event {
                 Event::PizzaDiscarded { reason, .. } => {
@@ -178,11 +178,11 @@ impl Tally {
         }
     }
 
-    pub fn into_orders(self) -> Vec<OrderResult> {
+    pub(crate) fn into_orders(self) -> Vec<OrderResult> {
         self.orders.into_values().collect()
     }
 
-    pub fn into_outcome(self, plan: &Plan, kitchen: &Kitchen, spans: Vec<Span>, now: Millis) -> Outcome {
+    pub(crate) fn into_outcome(self, plan: &Plan, kitchen: &Kitchen, spans: Vec<Span>, now: Millis) -> Outcome {
         let recipes: BTreeMap<_, &Recipe> = plan.menu.iter().map(|r| (&r.id, r)).collect();
         let asked: Vec<Recipe> =
             plan.arrivals.iter().flat_map(|a| &a.items).filter_map(|id| Some((*recipes.get(id)?).clone())).collect();
@@ -259,7 +259,7 @@ fn bound_of(plan: &Plan, recipes: &BTreeMap<&RecipeId, &Recipe>) -> Option<(Mill
 }
 
 /// Converts the plan's line layout to the `Line` type used by `lower_bound` and `steady_rate`.
-pub fn limits_of(plan: &Plan) -> Line {
+pub(crate) fn limits_of(plan: &Plan) -> Line {
     let line = plan.line;
     if let Some(floor) = line.floor {
         let count = |actions: &[Action]| {
@@ -277,7 +277,7 @@ pub fn limits_of(plan: &Plan) -> Line {
 }
 
 /// Returns a percentile of a sorted list, or 0 for an empty list.
-pub fn quantile(sorted: &[Millis], percent: usize) -> Millis {
+pub(crate) fn quantile(sorted: &[Millis], percent: usize) -> Millis {
     match sorted.len() {
         0 => 0,
         n => sorted[(n * percent).div_ceil(100).clamp(1, n) - 1],

@@ -72,7 +72,7 @@ pub fn run(plan: &Plan) -> Outcome {
 }
 
 /// Simulates a plan, and periodically passes the number of packed pizzas to `watch`. Returns None if `watch` cancels the run.
-pub fn run_while(plan: &Plan, watch: &mut dyn FnMut(u64) -> ControlFlow<()>) -> Option<Outcome> {
+pub(crate) fn run_while(plan: &Plan, watch: &mut dyn FnMut(u64) -> ControlFlow<()>) -> Option<Outcome> {
     let mut sim = Simulation::new(plan, 0);
     sim.open();
     let last = plan.arrivals.iter().map(|a| a.at).max().unwrap_or(0);
@@ -96,7 +96,7 @@ pub fn record_log(plan: &Plan) -> Vec<Entry> {
 }
 
 impl<'a> Simulation<'a> {
-    pub fn new(plan: &'a Plan, start_wall: u64) -> Self {
+    pub(crate) fn new(plan: &'a Plan, start_wall: u64) -> Self {
         Self {
             plan,
             start_wall,
@@ -117,7 +117,7 @@ impl<'a> Simulation<'a> {
     }
 
     /// Takes charge of the kitchen, applies the settings and the menu, registers the devices, and schedules the orders.
-    pub fn open(&mut self) {
+    pub(crate) fn open(&mut self) {
         self.apply(Command::TakeCharge { node: 1, incarnation: 1, gap_measured: true, kitchen: String::new() });
         self.apply(Command::RaiseRules { to: self.plan.rules });
         // Simulated guests never leave, so nobody needs to be asked about an overdue order.
@@ -139,13 +139,13 @@ impl<'a> Simulation<'a> {
         }
     }
 
-    pub fn plan_downtime(&mut self, machine: usize, time: &Range<Millis>) {
+    pub(crate) fn plan_downtime(&mut self, machine: usize, time: &Range<Millis>) {
         self.schedule(time.start, Event::Directive(machine, Directive::Drain));
         self.schedule(time.end, Event::Directive(machine, Directive::Resume));
     }
 
     /// Runs until all orders are closed, or the run is cut off.
-    pub fn finish_orders(mut self) -> Vec<OrderResult> {
+    pub(crate) fn finish_orders(mut self) -> Vec<OrderResult> {
         let last = self.plan.arrivals.last().map_or(0, |arrival| arrival.at);
         while self.is_busy() && self.now < last + RUN_LIMIT_MS && self.step() {}
         self.tally.into_orders()
@@ -161,14 +161,14 @@ impl<'a> Simulation<'a> {
         self.events.insert(self.sequence, event);
     }
 
-    pub fn run_until(&mut self, until: Millis) {
+    pub(crate) fn run_until(&mut self, until: Millis) {
         while self.agenda.peek().is_some_and(|Reverse((at, _))| *at <= until) {
             self.step();
         }
         self.now = self.now.max(until);
     }
 
-    pub fn set_power(&mut self, kind: DeviceKind, is_on: bool) {
+    pub(crate) fn set_power(&mut self, kind: DeviceKind, is_on: bool) {
         for number in 0..self.world.machines.len() {
             let machine = &self.world.machines[number];
             match (machine.facts.kind == kind && machine.is_up != is_on, is_on) {
@@ -180,12 +180,12 @@ impl<'a> Simulation<'a> {
     }
 
     /// Lets every device report to a node that has just taken charge.
-    pub fn repeat_reports(&mut self) {
+    pub(crate) fn repeat_reports(&mut self) {
         self.world.machines.iter_mut().for_each(|machine| machine.is_changed = true);
         self.send_reports();
     }
 
-    pub fn restore(&mut self, backup: Kitchen, archive: InMemory) {
+    pub(crate) fn restore(&mut self, backup: Kitchen, archive: InMemory) {
         (self.agenda, self.events, self.deadline_at) = Default::default();
         for number in 0..self.world.machines.len() {
             self.switch_off(number, self.world.machines[number].boot);
@@ -249,7 +249,7 @@ impl<'a> Simulation<'a> {
         }
     }
 
-    pub fn apply(&mut self, command: Command) -> Reply {
+    pub(crate) fn apply(&mut self, command: Command) -> Reply {
         self.index += 1;
         let of_tenure = matches!(
             command,

@@ -10,7 +10,7 @@ use super::plan::Plan;
 use super::result::Span;
 
 /// All devices and shelves in a run.
-pub struct World {
+pub(crate) struct World {
     pub machines: Vec<Machine>,
     by_id: BTreeMap<DeviceId, usize>,
     /// Contents of the shelves.
@@ -25,7 +25,7 @@ pub struct World {
 }
 
 /// A task that has just started, and the time it is due to finish.
-pub struct Started {
+pub(crate) struct Started {
     pub machine: usize,
     pub attempt: AttemptId,
     pub ends_at: Millis,
@@ -33,11 +33,11 @@ pub struct Started {
 
 impl World {
     /// Creates the devices listed in `plan`.
-    pub fn new(plan: &Plan) -> Self {
+    pub(crate) fn new(plan: &Plan) -> Self {
         Self::with_machines(plan, create_machines(plan))
     }
 
-    pub fn with_machines(plan: &Plan, machines: Vec<Machine>) -> Self {
+    pub(crate) fn with_machines(plan: &Plan, machines: Vec<Machine>) -> Self {
         let by_id = machines.iter().enumerate().map(|(n, m)| (m.id.clone(), n)).collect();
         let chance = Chance::new(plan.seed);
         let (noise_permille, bad_permille) = (plan.noise_permille, plan.failures.bad_permille);
@@ -55,12 +55,12 @@ impl World {
     }
 
     /// Returns the index of a device in `machines`.
-    pub fn number(&self, id: &DeviceId) -> usize {
+    pub(crate) fn number(&self, id: &DeviceId) -> usize {
         self.by_id[id]
     }
 
     /// Delivers an instruction to its device. The instruction is dropped if it is addressed to an earlier boot ID.
-    pub fn deliver(&mut self, instruction: Instruction) {
+    pub(crate) fn deliver(&mut self, instruction: Instruction) {
         let number = self.number(&instruction.device);
         let machine = &mut self.machines[number];
         if !machine.is_up || machine.boot != instruction.boot {
@@ -80,7 +80,7 @@ impl World {
     }
 
     /// Starts all tasks that can start.
-    pub fn start_tasks(&mut self, now: Millis) -> Vec<Started> {
+    pub(crate) fn start_tasks(&mut self, now: Millis) -> Vec<Started> {
         let mut started = Vec::new();
         for number in 0..self.machines.len() {
             if !self.machines[number].is_up || self.machines[number].tasks.is_empty() {
@@ -114,7 +114,7 @@ impl World {
     }
 
     /// Finishes a task once its duration has elapsed, and moves the pizza.
-    pub fn finish(&mut self, number: usize, attempt: AttemptId, now: Millis) {
+    pub(crate) fn finish(&mut self, number: usize, attempt: AttemptId, now: Millis) {
         let Some(work) = self.machines[number].tasks.get(&attempt) else { return };
         if work.state != TaskState::Running || work.started_at + work.takes_ms > now {
             return;
@@ -140,7 +140,7 @@ impl World {
     }
 
     /// Drops a pizza off the end of a running belt. Does nothing if a robot has already taken the pizza.
-    pub fn drop_from_belt(&mut self, number: usize, pizza: PizzaId) {
+    pub(crate) fn drop_from_belt(&mut self, number: usize, pizza: PizzaId) {
         let oven = &mut self.machines[number];
         let before = oven.holds.len();
         oven.holds.retain(|_, content| !oven.is_up || *content != Content::Pizza(pizza));
@@ -171,7 +171,7 @@ impl World {
     }
 
     /// Sets or clears the content of a place.
-    pub fn put(&mut self, place: &Place, content: Option<Content>) {
+    pub(crate) fn put(&mut self, place: &Place, content: Option<Content>) {
         let Some(number) = self.by_id.get(&place.device).copied() else {
             match content {
                 Some(content) => self.shelves.insert(place.clone(), content),
@@ -189,7 +189,7 @@ impl World {
 
     /// Injects a device failure. If the failure interrupts an unload task that was at least half done, the pizza is treated as already out
     /// of the oven.
-    pub fn fail(&mut self, number: usize, now: Millis) {
+    pub(crate) fn fail(&mut self, number: usize, now: Millis) {
         let running: Vec<AttemptId> = self.machines[number]
             .tasks
             .values()
@@ -231,7 +231,7 @@ impl crate::LinePlan {
     }
 }
 
-pub fn create_machines(plan: &Plan) -> Vec<Machine> {
+pub(crate) fn create_machines(plan: &Plan) -> Vec<Machine> {
     if let Some(floor) = plan.line.floor {
         return floor.devices.iter().map(Machine::like).collect();
     }

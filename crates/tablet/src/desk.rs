@@ -15,13 +15,13 @@ use brigade_device::{DeviceEvent, End};
 use brigade_protocol::{Action, Attempt, Id, Millis, TaskStart, TaskState, Verdict};
 
 /// If the page does not poll for this long, the person is considered away: the page was closed or the tablet is off.
-pub const AWAY_MS: Millis = 8_000;
+pub(crate) const AWAY_MS: Millis = 8_000;
 /// Number of consecutive tasks that must expire before the person is marked unresponsive. This applies even if the page is still polling.
 const UNANSWERED_MAX: u32 = 3;
 
 /// The person's response to a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum PersonAnswer {
+pub(crate) enum PersonAnswer {
     /// The person is starting the task.
     Start,
     /// The task is done. An inspection needs a verdict.
@@ -34,7 +34,7 @@ pub enum PersonAnswer {
 
 /// Reason for rejecting a response. The messages are full sentences because they appear on the tablet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Refused {
+pub(crate) enum Refused {
     /// The task has ended, or this response is not valid in its current state.
     #[error("The task has changed. Check the tablet.")]
     NotNow,
@@ -48,7 +48,7 @@ pub enum Refused {
 
 /// The person's availability. It depends on whether they are accepting work and whether the page is polling.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Presence {
+pub(crate) enum Presence {
     /// The person is not accepting work.
     #[default]
     Paused,
@@ -62,7 +62,7 @@ pub enum Presence {
 
 impl Presence {
     /// Returns true if the person has chosen to accept work.
-    pub fn accepts_work(self) -> bool {
+    pub(crate) fn accepts_work(self) -> bool {
         matches!(self, Self::Away | Self::Present)
     }
 }
@@ -70,7 +70,7 @@ impl Presence {
 /// Connection status, shown as an indicator light.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Light {
+pub(crate) enum Light {
     /// A controller is responding to heartbeats.
     Kitchen,
     /// The device is connected to a broker, but no controller is responding.
@@ -82,7 +82,7 @@ pub enum Light {
 
 /// The task that the tablet shows, if any.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub enum Activity {
+pub(crate) enum Activity {
     #[default]
     Idle,
     /// The task is in progress, or is waiting for the person to start it.
@@ -92,21 +92,21 @@ pub enum Activity {
 }
 
 impl Activity {
-    pub fn task(&self) -> Option<&OpenTask> {
+    pub(crate) fn task(&self) -> Option<&OpenTask> {
         match self {
             Self::Idle => None,
             Self::Assigned(task) | Self::Stopping(task) => Some(task),
         }
     }
 
-    pub fn is_stopping(&self) -> bool {
+    pub(crate) fn is_stopping(&self) -> bool {
         matches!(self, Self::Stopping(_))
     }
 }
 
 /// The tablet's state: everything that the page and the session share.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Desk {
+pub(crate) struct Desk {
     pub presence: Presence,
     /// Connection status.
     pub light: Light,
@@ -128,20 +128,20 @@ pub struct Desk {
 
 /// Shared handle to the tablet's state. Each change increments a revision number, which the page uses for long polling.
 #[derive(Debug, Default)]
-pub struct Shared {
+pub(crate) struct Shared {
     desk: Mutex<Desk>,
     changes: watch::Sender<u64>,
 }
 
 impl Shared {
     /// Returns the current revision and a copy of the tablet's state.
-    pub fn snapshot(&self) -> (u64, Desk) {
+    pub(crate) fn snapshot(&self) -> (u64, Desk) {
         let desk = self.lock();
         (*self.changes.borrow(), desk.clone())
     }
 
     /// Applies `change` to the tablet's state. If there is something new to show, wakes any pending long polls.
-    pub fn change<T>(&self, change: impl FnOnce(&mut Desk) -> T) -> T {
+    pub(crate) fn change<T>(&self, change: impl FnOnce(&mut Desk) -> T) -> T {
         let mut desk = self.lock();
         let before = desk.clone();
         let result = change(&mut desk);
@@ -153,7 +153,7 @@ impl Shared {
     }
 
     /// Subscribes to revision changes.
-    pub fn changes(&self) -> watch::Receiver<u64> {
+    pub(crate) fn changes(&self) -> watch::Receiver<u64> {
         self.changes.subscribe()
     }
 
@@ -165,20 +165,20 @@ impl Shared {
 /// Methods called by the HTTP handlers.
 impl Desk {
     /// Records that the page has polled, which means that the person is present.
-    pub fn record_poll(&mut self, now: Millis) {
+    pub(crate) fn record_poll(&mut self, now: Millis) {
         self.seen_at = Some(now);
         self.pass_time(now);
     }
 
     /// Sets whether the person accepts work.
-    pub fn set_accepts_work(&mut self, now: Millis, accepts: bool) {
+    pub(crate) fn set_accepts_work(&mut self, now: Millis, accepts: bool) {
         self.presence = if accepts { Presence::Away } else { Presence::Paused };
         self.expired = 0;
         self.record_poll(now);
     }
 
     /// Records that the person's hands are empty. Refused while a task is running.
-    pub fn empty_hands(&mut self) -> Result<(), Refused> {
+    pub(crate) fn empty_hands(&mut self) -> Result<(), Refused> {
         if self.is_moving() {
             return Err(Refused::NotNow);
         }
@@ -187,7 +187,7 @@ impl Desk {
     }
 
     /// Applies the person's response. Fails if `attempt` is not the current attempt.
-    pub fn apply_answer(&mut self, attempt: &Attempt, word: PersonAnswer) -> Result<(), Refused> {
+    pub(crate) fn apply_answer(&mut self, attempt: &Attempt, word: PersonAnswer) -> Result<(), Refused> {
         let task = self.activity.task().filter(|task| task.order.attempt == *attempt).ok_or(Refused::NotNow)?;
         let (order, is_waiting) = (task.order.clone(), task.state == TaskState::Waiting);
         let action = order.act.known().ok_or(Refused::NotNow)?;
@@ -253,7 +253,7 @@ impl Desk {
 /// Methods called on behalf of the device's MQTT session.
 impl Desk {
     /// Advances time, and marks the person as away if the page has stopped polling.
-    pub fn pass_time(&mut self, now: Millis) {
+    pub(crate) fn pass_time(&mut self, now: Millis) {
         let polls = self.seen_at.is_some_and(|at| now < at.saturating_add(AWAY_MS));
         if self.presence.accepts_work() {
             self.presence = if polls { Presence::Present } else { Presence::Away };
@@ -261,32 +261,32 @@ impl Desk {
     }
 
     /// Returns the attempts that the person has chosen to start.
-    pub fn begins(&self) -> &[Attempt] {
+    pub(crate) fn begins(&self) -> &[Attempt] {
         &self.begins
     }
 
     /// Returns the events since the last call.
-    pub fn take_events(&mut self) -> Vec<DeviceEvent> {
+    pub(crate) fn take_events(&mut self) -> Vec<DeviceEvent> {
         std::mem::take(&mut self.events)
     }
 
     /// Records that the session has started the task. For a prep task, the person is considered to be holding the pizza as soon as the task
     /// starts.
-    pub fn started(&mut self, order: &TaskStart) {
+    pub(crate) fn started(&mut self, order: &TaskStart) {
         if order.act.known() == Some(Action::Prep) {
             self.hands = Some(order.pizza.clone());
         }
     }
 
     /// Tells the person to stop this task.
-    pub fn stop(&mut self, attempt: &Attempt) {
+    pub(crate) fn stop(&mut self, attempt: &Attempt) {
         if let Some(task) = self.activity.task().filter(|task| task.order.attempt == *attempt) {
             self.activity = Activity::Stopping(task.clone());
         }
     }
 
     /// Updates the displayed task. A task that disappears without a response from the person has either timed out or been cancelled.
-    pub fn show_task(&mut self, open: Option<OpenTask>) {
+    pub(crate) fn show_task(&mut self, open: Option<OpenTask>) {
         // This closure returns true if the person has just ended the task, but the session has not processed that event yet.
         let ended = |task: &OpenTask| {
             self.events
@@ -306,7 +306,7 @@ impl Desk {
     }
 
     /// Records that a task expired without a response. After several such tasks in a row, the person is marked unresponsive.
-    pub fn expired(&mut self, attempt: &Attempt) {
+    pub(crate) fn expired(&mut self, attempt: &Attempt) {
         if self.begins.contains(attempt) {
             return;
         }

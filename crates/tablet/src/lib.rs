@@ -6,6 +6,8 @@
 //!
 //! This crate is internal: its items may change in any release. `brigade-device-sim` re-exports the released ones.
 
+#![warn(unreachable_pub)]
+
 mod desk;
 mod page;
 mod person;
@@ -23,7 +25,6 @@ use std::sync::Arc;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
-pub use desk::AWAY_MS;
 pub use page::PageAccess;
 pub use station::Station;
 

@@ -62,13 +62,13 @@ impl PageAccess {
 
 /// State shared by all routes.
 #[derive(Clone)]
-pub struct Tablet {
+pub(crate) struct Tablet {
     pub desk: Arc<Shared>,
     pub identity: Identity,
     pub doors: Arc<PageAccess>,
 }
 
-pub fn router(tablet: Tablet) -> Router {
+pub(crate) fn router(tablet: Tablet) -> Router {
     let desk = Router::new()
         .route("/desk", get(poll_desk))
         .route("/desk/presence", post(presence))

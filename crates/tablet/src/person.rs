@@ -14,7 +14,7 @@ use brigade_protocol::{
 /// The controllers are considered unreachable after this many heartbeat intervals without a response.
 const MISSED_HEARTBEATS_MAX: Millis = 3;
 
-pub struct Person {
+pub(crate) struct Person {
     /// Station at which the person works.
     pub station: Station,
     /// Zone of the kitchen in which the person works.

@@ -23,7 +23,7 @@ pub enum Station {
 
 /// A reason that the person can choose when a task fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
-pub struct Reason {
+pub(crate) struct Reason {
     /// Code in the device protocol.
     pub code: &'static str,
     /// Label of the button.
@@ -91,7 +91,7 @@ fn facts_of(action: Action) -> ActionFacts {
 }
 
 /// Returns the possible failure reasons for an action.
-pub fn reasons(action: Action) -> &'static [Reason] {
+pub(crate) fn reasons(action: Action) -> &'static [Reason] {
     match action {
         Action::Prep => &[SPOILT, DROPPED, MISSING],
         Action::Load | Action::Shelve => &[BLOCKED, DROPPED],
@@ -104,7 +104,7 @@ pub fn reasons(action: Action) -> &'static [Reason] {
 }
 
 /// Returns whether the person is holding the pizza after a successful action, or None if the action does not change what they hold.
-pub fn holds_after(action: Action) -> Option<bool> {
+pub(crate) fn holds_after(action: Action) -> Option<bool> {
     match action {
         Action::Prep | Action::Unload => Some(true),
         Action::Load | Action::Finish | Action::Shelve | Action::Discard => Some(false),

@@ -34,7 +34,7 @@ struct Part {
 
 impl Tickets {
     /// Takes the part out of a lease's headline, if it has one.
-    pub fn take_part(&mut self, headline: &mut Value) {
+    pub(crate) fn take_part(&mut self, headline: &mut Value) {
         let part = headline.as_object_mut().and_then(|fields| Part::deserialize(fields.remove("ticket")?).ok());
         let Some(part) = part.filter(|part| part.part < part.parts && part.parts <= PARTS_MAX) else { return };
         if !self.0.iter().any(|ticket| ticket.pizza == part.pizza) {
@@ -46,7 +46,7 @@ impl Tickets {
         }
     }
 
-    pub fn find(&self, pizza: &str) -> Option<&Value> {
+    pub(crate) fn find(&self, pizza: &str) -> Option<&Value> {
         self.0.iter().find(|ticket| ticket.pizza == pizza)?.whole.as_ref()
     }
 }

@@ -11,7 +11,7 @@ use brigade_protocol::{Action, Millis, Params, TaskStart, TaskState};
 
 /// The device's identity and station.
 #[derive(Clone, Debug, Serialize)]
-pub struct Identity {
+pub(crate) struct Identity {
     pub device: String,
     pub kitchen: String,
     pub station: &'static str,
@@ -19,7 +19,7 @@ pub struct Identity {
 
 /// All data shown on the page.
 #[derive(Debug, Serialize)]
-pub struct View {
+pub(crate) struct View {
     /// Current revision. Pass it as `after` to wait for the next change.
     change: u64,
     #[serde(flatten)]
@@ -72,7 +72,7 @@ struct TaskView {
 
 impl View {
     /// Creates the page's data from the tablet's state.
-    pub fn of(change: u64, desk: Desk, identity: Identity, now: Millis) -> Self {
+    pub(crate) fn of(change: u64, desk: Desk, identity: Identity, now: Millis) -> Self {
         let task = desk.activity.task().map(|task| {
             let (order, ends) = (&task.order, task.ends_at.map(|at| at.saturating_sub(now)));
             let ticket = desk.tickets.find(order.pizza.as_str()).cloned();

@@ -19,14 +19,14 @@ const WAITING_MAX: usize = 64;
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// A handle that applies the person's actions to the simulated world.
-pub struct Hands {
+pub(crate) struct Hands {
     device: Id,
     deeds: mpsc::Sender<ForeignFact>,
 }
 
 impl Hands {
     /// Starts a task that publishes the person's actions until `stop` is cancelled.
-    pub fn of(device: &Options, stop: CancellationToken) -> Self {
+    pub(crate) fn of(device: &Options, stop: CancellationToken) -> Self {
         let (deeds, done) = mpsc::channel(WAITING_MAX);
         let kitchen = device.kitchen.clone();
         tokio::spawn(publish_actions(done, kitchen, device.brokers.clone(), device.dialer.clone(), stop));
@@ -34,12 +34,12 @@ impl Hands {
     }
 
     /// Reports that the person has started a task.
-    pub fn begin(&self, order: &TaskStart) {
+    pub(crate) fn begin(&self, order: &TaskStart) {
         self.record_action(ForeignAction::Started, order);
     }
 
     /// Reports that the person has completed a task.
-    pub fn complete(&self, order: &TaskStart) {
+    pub(crate) fn complete(&self, order: &TaskStart) {
         let deed = match order.act.known() {
             Some(Action::Load) => ForeignAction::Placed,
             Some(Action::Unload) => ForeignAction::Picked,

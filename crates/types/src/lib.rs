@@ -1,5 +1,7 @@
 //! Types shared by the kitchen and the device protocol: IDs, vocabulary, order items and device reports.
 
+#![warn(unreachable_pub)]
+
 pub mod allergens;
 pub mod booking;
 mod cluster_id;

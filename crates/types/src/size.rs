@@ -46,7 +46,7 @@ impl RecipeSize {
     }
 
     /// Sets the surcharge, or the discount if the amount is negative.
-    pub fn with_surcharge(self, amount: Option<i64>) -> Result<Self, String> {
+    pub(crate) fn with_surcharge(self, amount: Option<i64>) -> Result<Self, String> {
         let Some(amount) = amount else { return Ok(Self { surcharge: None, discount: None, ..self }) };
         let size = u32::try_from(amount.unsigned_abs()).map_err(|_| format!("the surcharge {amount} is too large"))?;
         Ok(Self { surcharge: (amount >= 0).then_some(size), discount: (amount < 0).then_some(size), ..self })

@@ -35,7 +35,7 @@ impl Calendar {
     }
 
     /// Returns the local time at which a business day begins.
-    pub fn find_start_time(&self, date: Date) -> Time {
+    pub(crate) fn find_start_time(&self, date: Date) -> Time {
         let day = date.duration_since(Date::constant(1970, 1, 1)).as_hours().max(0).unsigned_abs() / 24;
         let minute = self.starts.as_ref().and_then(|starts| starts.find_minute(day));
         minute

@@ -11,7 +11,7 @@ use tracing_subscriber::fmt::format::{DefaultFields, Writer};
 use brigade_net::output::Log;
 
 /// Escapes the message and fields of a text log line. Colour codes in the rest of the line are preserved.
-pub struct EscapedFields;
+pub(crate) struct EscapedFields;
 
 impl<'writer> FormatFields<'writer> for EscapedFields {
     fn format_fields<R: RecordFields>(&self, mut writer: Writer<'writer>, fields: R) -> fmt::Result {
@@ -23,7 +23,7 @@ impl<'writer> FormatFields<'writer> for EscapedFields {
 
 /// A writer that escapes control characters in JSON log lines. Each call writes one line to the log. JSON's own escaping is not
 /// enough, because it only covers control characters below U+0020.
-pub struct EscapedLines;
+pub(crate) struct EscapedLines;
 
 impl Write for EscapedLines {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {

@@ -60,7 +60,7 @@ pub fn list_files(own_folder: Option<&str>) -> impl Iterator<Item = (String, Cow
 
 /// Returns a page's Content Security Policy. `sources` lists the other origins that the page may connect to. Each origin must be preceded
 /// by a space.
-pub fn format_policy(sources: &str) -> String {
+pub(crate) fn format_policy(sources: &str) -> String {
     format!(
         "default-src 'none'; img-src 'self' data:; manifest-src 'self'; style-src 'self'; script-src 'self'; \
          connect-src 'self'{sources}; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"

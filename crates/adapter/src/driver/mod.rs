@@ -25,7 +25,7 @@ use self::lines::Lines;
 use brigade_protocol::{Lane, Verdict};
 
 use self::sentinel::Sentinel;
-pub use self::sentinel::send_last_stop;
+pub(crate) use self::sentinel::send_last_stop;
 use self::shell::Shell;
 pub(super) use self::shell::Variables;
 pub(super) use self::transcript::Transcript;

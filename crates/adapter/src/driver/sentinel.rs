@@ -205,7 +205,7 @@ impl Driver {
 
 /// Implements `brigade robot --last-stop`, which sends `stop` or `heat_off` to the machine's HTTP server. The request and the server's URL
 /// are read from the environment.
-pub async fn send_last_stop() -> Result<(), Error> {
+pub(crate) async fn send_last_stop() -> Result<(), Error> {
     let (id, url) = (read_variable("DEVICE_ID")?, read_variable::<String>("DEVICE_URL")?);
     // After an upgrade, the sentinel of an older adapter runs this code. It sets the same variables.
     let mut request = Request::for_control(&id, &read_variable::<String>("DEVICE_DO")?, read_variable("DEVICE_LANE")?);

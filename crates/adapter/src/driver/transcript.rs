@@ -18,7 +18,7 @@ enum Entry {
 }
 
 impl Transcript {
-    pub fn start() -> io::Result<Self> {
+    pub(crate) fn start() -> io::Result<Self> {
         let (sender, mut queue) = mpsc::channel(QUEUE_MAX);
         std::thread::Builder::new().name("transcript".to_owned()).spawn(move || {
             while let Some(entry) = queue.blocking_recv() {
@@ -31,14 +31,14 @@ impl Transcript {
         Ok(Self(sender))
     }
 
-    pub fn add_message(&self, arrow: &str, mut message: Value) {
+    pub(crate) fn add_message(&self, arrow: &str, mut message: Value) {
         message.as_object_mut().into_iter().for_each(|fields| fields.retain(|_, value| !value.is_null()));
         if message.as_object().is_some_and(|fields| !fields.is_empty()) {
             let _ = self.0.try_send(Entry::Line(format!("{arrow} {message}")));
         }
     }
 
-    pub async fn flush_lines(&self) {
+    pub(crate) async fn flush_lines(&self) {
         let (mark, printed) = oneshot::channel();
         let _ = self.0.send(Entry::Mark(mark)).await;
         let _ = printed.await;

@@ -26,7 +26,7 @@ pub(super) struct Watchdog<'a> {
 
 impl Watchdog<'_> {
     /// Starts the timer for a process group. Dropping the result calls it off.
-    pub fn start(mut self, shell: &Shell, group: Pid) -> io::Result<Program> {
+    pub(crate) fn start(mut self, shell: &Shell, group: Pid) -> io::Result<Program> {
         let ms = self.max_ms.saturating_add(LEAD_MS);
         self.variables.extend([
             ("WATCHDOG_SECONDS".to_owned(), format!("{}.{:03}", ms / 1_000, ms % 1_000)),

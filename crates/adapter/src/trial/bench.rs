@@ -46,7 +46,7 @@ pub(super) struct Bench<'a> {
 
 impl<'a> Bench<'a> {
     /// `index` is the device's position in the cell.
-    pub async fn open(
+    pub(crate) async fn open(
         cell: &Cell,
         index: usize,
         setup: &Setup,
@@ -70,7 +70,7 @@ impl<'a> Bench<'a> {
     }
 
     /// Runs the machine's program during `work`. A robot gets `stop` before and after it.
-    pub async fn operate(&self, work: impl Future<Output = Result<()>>) -> Result<()> {
+    pub(crate) async fn operate(&self, work: impl Future<Output = Result<()>>) -> Result<()> {
         let ended = CancellationToken::new();
         let work = async {
             let _guard = ended.drop_guard_ref();
@@ -94,7 +94,7 @@ impl<'a> Bench<'a> {
     }
 
     /// Returns the step's duration, or fails if the step did not do what it should. `usual` is the duration of the whole action.
-    pub async fn run_step(&self, step: &Step, args: &Args, usual: Option<Duration>) -> Result<Duration> {
+    pub(crate) async fn run_step(&self, step: &Step, args: &Args, usual: Option<Duration>) -> Result<Duration> {
         let needs_permission = !matches!(step, Step::Stop | Step::HeatOff(_));
         if needs_permission {
             self.wait_until_ready().await?;

@@ -20,7 +20,7 @@ pub(super) enum Choice {
 }
 
 impl Consent<'_> {
-    pub async fn ask(&self, question: &str) -> Result<Choice> {
+    pub(crate) async fn ask(&self, question: &str) -> Result<Choice> {
         if self.is_given {
             return Ok(Choice::Yes);
         }

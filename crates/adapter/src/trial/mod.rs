@@ -62,7 +62,7 @@ pub(crate) struct Args {
 }
 
 impl Args {
-    pub fn is_requested(&self) -> bool {
+    pub(crate) fn is_requested(&self) -> bool {
         self.action.is_some() || self.commission
     }
 

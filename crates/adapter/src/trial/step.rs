@@ -31,7 +31,13 @@ pub(super) enum Step {
 
 impl Step {
     /// Returns the step for `--try NAME`.
-    pub fn parse(name: &str, args: &Args, places: &[Place], facts: &Facts, declared: Declarations) -> Result<Self> {
+    pub(crate) fn parse(
+        name: &str,
+        args: &Args,
+        places: &[Place],
+        facts: &Facts,
+        declared: Declarations,
+    ) -> Result<Self> {
         let find_place = || match places {
             [place] => Ok(place.clone()),
             _ => bail!("--try takes one place: choose it with --oven and --slot"),

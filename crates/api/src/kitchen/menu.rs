@@ -78,7 +78,7 @@ pub struct OfferView {
 }
 
 /// Reads an offer. A price with unknown fields is dropped, because `Price` rejects them, and a newer release may add one. So is an unknown kind.
-pub fn read_offer<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Offer, D::Error> {
+pub(crate) fn read_offer<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Offer, D::Error> {
     let mut fields = Map::deserialize(deserializer)?;
     let price = fields.remove("price").and_then(|price| Price::deserialize(price).ok());
     let kind = fields.remove("kind").and_then(|kind| Deserialize::deserialize(kind).ok()).unwrap_or_default();
@@ -92,7 +92,7 @@ pub fn read_offer<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Offer, D
 }
 
 /// Writes an offer for shops, to which a discount is a negative surcharge. A shop that adds up surcharges then needs no change.
-pub fn write_offer<S: Serializer>(offer: &Offer, serializer: S) -> Result<S::Ok, S::Error> {
+pub(crate) fn write_offer<S: Serializer>(offer: &Offer, serializer: S) -> Result<S::Ok, S::Error> {
     if offer.sizes.values().all(|size| size.discount.is_none()) {
         return offer.serialize(serializer);
     }

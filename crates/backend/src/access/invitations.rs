@@ -15,7 +15,7 @@ const INVITED: &str = "(invited)";
 
 /// Why a kitchen could not connect.
 #[derive(Debug, thiserror::Error)]
-pub enum ConnectError {
+pub(crate) enum ConnectError {
     #[error("this is not a code for kitchen {0}, or it has been used: run `brigade backend invite`")]
     NotInvited(Id),
     #[error("a kitchen named {0} is already registered. If it is this one, run `brigade backend invite --kitchen {0}`")]

@@ -27,11 +27,11 @@ const REFUSALS: Bucket = Bucket { per_s_milli: 17, burst: 60 };
 /// Maximum number of concurrent long-poll (`exchange`) requests per kitchen. A kitchen needs only one, but its former leaders may have left
 /// connections open.
 const EXCHANGES_MAX: usize = 16;
-pub const HOUR_MS: u64 = 3_600_000;
+pub(crate) const HOUR_MS: u64 = 3_600_000;
 
 /// A caller that has presented a known token.
 #[derive(Clone, Debug)]
-pub struct Caller {
+pub(crate) struct Caller {
     pub holder: Holder,
     /// The token's database row. None if the caller used `operator_token` from the configuration, or a signature.
     token: Option<TokenRow>,
@@ -73,41 +73,41 @@ impl Caller {
 
     /// Returns the key that identifies the token in `Limits`. This is the token's ID, or the empty string for the token from the
     /// configuration. A token ID is never empty, so the keys can't collide.
-    pub fn key(&self) -> String {
+    pub(crate) fn key(&self) -> String {
         self.id().unwrap_or_default().to_owned()
     }
 
     /// Returns true if the caller used `operator_token` from the configuration. While none is configured, the operator tokens from release
     /// 0.1.0 take its place.
-    pub fn is_root(&self) -> bool {
+    pub(crate) fn is_root(&self) -> bool {
         self.is_root
     }
 
     /// Returns the group of kitchens to which the token is limited.
-    pub fn group(&self) -> Option<&Id> {
+    pub(crate) fn group(&self) -> Option<&Id> {
         self.token.as_ref()?.group.as_ref()
     }
 
     /// Returns false if the token is limited to a group that this kitchen is not in.
-    pub fn covers(&self, kitchen: &Id) -> bool {
+    pub(crate) fn covers(&self, kitchen: &Id) -> bool {
         self.kitchens.as_ref().is_none_or(|kitchens| kitchens.contains(kitchen))
     }
 
     /// Returns true if the caller may read and change this order.
-    pub fn may_see(&self, order: &OrderRow) -> bool {
+    pub(crate) fn may_see(&self, order: &OrderRow) -> bool {
         let kitchen = order.standing.kitchen.as_ref().or(order.returned_by.as_ref());
         let is_covered = self.kitchens.is_none() || kitchen.is_some_and(|kitchen| self.covers(kitchen));
         order.client == self.holder.owner() || (self.holder.scope().is_none() && is_covered)
     }
 
     /// Caps `wait` at the token's remaining lifetime.
-    pub fn limit_wait(&self, wait: Duration) -> Duration {
+    pub(crate) fn limit_wait(&self, wait: Duration) -> Duration {
         self.ends_wall().map_or(wait, |ends| wait.min(Duration::from_millis(ends.saturating_sub(wall_ms()))))
     }
 }
 
 /// The per-token limits that this instance enforces.
-pub struct Limits {
+pub(crate) struct Limits {
     pub gate: Gate,
     pub refusals: Limiter<String>,
     pub streams: Shares,
@@ -116,7 +116,7 @@ pub struct Limits {
 }
 
 impl Limits {
-    pub fn new(options: &Options) -> Self {
+    pub(crate) fn new(options: &Options) -> Self {
         Self {
             gate: Gate::new(options.requests_per_s, options.failures_per_min),
             refusals: Limiter::new(REFUSALS),

@@ -28,13 +28,13 @@ struct Cached {
 
 impl TokenCache {
     /// Forgets the tokens of one holder, or all.
-    pub fn forget(&self, name: Option<&str>) {
+    pub(crate) fn forget(&self, name: Option<&str>) {
         let mut cached = self.0.lock();
         cached.tokens.retain(|_, (token, _)| name.is_some_and(|name| name != token.holder.name));
         cached.revocations += 1;
     }
 
-    pub async fn find(&self, core: &Core, hash: &str, is_feed_current: bool) -> Result<Option<TokenRow>, Error> {
+    pub(crate) async fn find(&self, core: &Core, hash: &str, is_feed_current: bool) -> Result<Option<TokenRow>, Error> {
         let (cache, now_ms) = (&self.0, core.now().ms);
         if core.options().serverless || !is_feed_current {
             return Box::pin(core.store().token(hash)).await;

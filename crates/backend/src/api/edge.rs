@@ -15,7 +15,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 const LONG_POLL_TIMEOUT: Duration = Duration::from_secs(75);
 
 /// Applies the limits to a request and records its metrics.
-pub async fn edge(mut request: Request, next: Next) -> Response {
+pub(crate) async fn edge(mut request: Request, next: Next) -> Response {
     let started = Instant::now();
     DefaultBodyLimit::max(super::BODY_MAX).apply(&mut request);
     let is_read = request.method().is_safe();

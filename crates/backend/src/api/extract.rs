@@ -18,10 +18,10 @@ use super::problems::{Kind, Problem};
 brigade_web::extractors!();
 
 /// A caller with a client's or an operator's token.
-pub struct Client(pub Caller);
+pub(crate) struct Client(pub Caller);
 
 /// A caller with an operator's token.
-pub struct Operator(pub Caller);
+pub(crate) struct Operator(pub Caller);
 
 impl<S: Send + Sync> FromRequestParts<S> for Caller {
     type Rejection = Problem;
@@ -57,21 +57,21 @@ impl<S: Send + Sync> FromRequestParts<S> for Operator {
 
 /// Fails unless the caller used the token from the configuration. Without this check, an attacker with a stolen token could retain access
 /// by issuing new tokens.
-pub fn require_root(caller: &Caller) -> Result<(), Problem> {
+pub(crate) fn require_root(caller: &Caller) -> Result<(), Problem> {
     let detail =
         "only operator_token can issue tokens: use it, or run `brigade backend token` or `brigade backend register`";
     if caller.is_root() { Ok(()) } else { Err(Problem::new(Kind::Forbidden, detail)) }
 }
 
 /// Builds the 403 response for a token with the wrong role, and logs it as a possible unauthorized access attempt.
-pub fn forbidden(holder: &Holder, needed: &str) -> Problem {
+pub(crate) fn forbidden(holder: &Holder, needed: &str) -> Problem {
     let (role, name) = (holder.role.as_str(), &holder.name);
     tracing::warn!(role, name, "Rejected the token of {role} {name}: the request requires a token for {needed}");
     Problem::new(Kind::Forbidden, format!("this token belongs to {role} {name}: use a token for {needed}"))
 }
 
 /// Parses the `Idempotency-Key` header, which contains the ID of a new order or token.
-pub fn key_of(headers: &HeaderMap) -> Result<brigade_protocol::Id, Problem> {
+pub(crate) fn key_of(headers: &HeaderMap) -> Result<brigade_protocol::Id, Problem> {
     let key = idempotency_key(headers).ok_or_else(|| Problem::new(Kind::MissingIdempotencyKey, SEND_KEY))?;
     key.parse().map_err(|e| Problem::new(Kind::BadId, e))
 }

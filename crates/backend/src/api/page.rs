@@ -9,7 +9,7 @@ use brigade_web::page::{route_files, serve_file};
 use crate::Backend;
 
 /// Returns the routes of the static files. They are left out of the OpenAPI description, because no API client needs them.
-pub fn files() -> Router<Backend> {
+pub(crate) fn files() -> Router<Backend> {
     route_files(None, |_| String::new())
 }
 
@@ -25,6 +25,6 @@ pub fn files() -> Router<Backend> {
         (status = 304, description = "The cached version is up to date."),
     ),
 )]
-pub async fn page(headers: HeaderMap) -> Response {
+pub(crate) async fn page(headers: HeaderMap) -> Response {
     serve_file("backend.html", &headers, String::new)
 }

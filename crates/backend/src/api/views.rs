@@ -8,17 +8,17 @@ use crate::Backend;
 use crate::kitchens::directory::Listing;
 use crate::store::{Escalation, HistoryRow, IMPORTS, OrderRow, StoredLine};
 use brigade_api::allergy::AllergyView;
-pub use brigade_api::backend::order::{OrderPage, OrderView, RevisionView};
+pub(crate) use brigade_api::backend::order::{OrderPage, OrderView, RevisionView};
 use brigade_api::fields::Extensible::Known;
 use brigade_api::hours::HoursView;
 use brigade_api::rfc3339;
 use brigade_protocol::Id;
 use brigade_protocol::exchange::Report;
 
-pub use brigade_api::backend::kitchen::KitchenView;
-pub use brigade_api::backend::operation::{EscalationView, LogLineView};
+pub(crate) use brigade_api::backend::kitchen::KitchenView;
+pub(crate) use brigade_api::backend::operation::{EscalationView, LogLineView};
 
-pub fn describe_order(row: &OrderRow, backend: &Backend) -> OrderView {
+pub(crate) fn describe_order(row: &OrderRow, backend: &Backend) -> OrderView {
     let (promised, wall, forecast) = (row.due_wall(), backend.core.now().wall, backend.routing.forecast(row));
     OrderView {
         id: row.id.to_string(),
@@ -86,7 +86,7 @@ fn name_kitchen(kitchen: &Id, backend: &Backend) -> Option<String> {
     backend.kitchens.directory().row(kitchen).map(|row| row.registration.name.clone())
 }
 
-pub fn describe_revision(row: &HistoryRow, placed_wall: u64) -> RevisionView {
+pub(crate) fn describe_revision(row: &HistoryRow, placed_wall: u64) -> RevisionView {
     RevisionView {
         revision: row.revision,
         at: rfc3339(row.wall),
@@ -100,7 +100,7 @@ pub fn describe_revision(row: &HistoryRow, placed_wall: u64) -> RevisionView {
 }
 
 /// A message in an order's event stream. This type exists only for the OpenAPI description.
-pub enum HistoryMessage {}
+pub(crate) enum HistoryMessage {}
 
 impl PartialSchema for HistoryMessage {
     fn schema() -> RefOr<Schema> {
@@ -147,7 +147,7 @@ pub(crate) fn describe_kitchen(kitchen: &Listing<'_>, wall: u64, wanted: u64, op
     }
 }
 
-pub fn describe_log_line(stored: StoredLine) -> LogLineView {
+pub(crate) fn describe_log_line(stored: StoredLine) -> LogLineView {
     let line = stored.line;
     LogLineView {
         seq: stored.seq,
@@ -161,7 +161,7 @@ pub fn describe_log_line(stored: StoredLine) -> LogLineView {
     }
 }
 
-pub fn describe_escalation(escalation: Escalation, backend: &Backend) -> EscalationView {
+pub(crate) fn describe_escalation(escalation: Escalation, backend: &Backend) -> EscalationView {
     EscalationView {
         id: escalation.seq,
         kitchen: Some(escalation.kitchen.to_string()).filter(|kitchen| kitchen != IMPORTS).unwrap_or_default(),

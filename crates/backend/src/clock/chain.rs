@@ -51,7 +51,7 @@ pub(crate) struct WrongClock {
 
 impl ChainClock {
     /// Returns the chain's wall-clock time for a reading of the machine's clocks.
-    pub fn correct(&mut self, machine: Now) -> u64 {
+    pub(crate) fn correct(&mut self, machine: Now) -> u64 {
         let offset = measure_offset(machine.wall, machine.ms);
         if !self.counted_for.is_some_and(|counted| agree(counted, offset)) {
             self.count_votes(offset);
@@ -63,7 +63,7 @@ impl ChainClock {
         machine.wall
     }
 
-    pub fn note_kitchen(&mut self, kitchen: &Id, wall: u64, now_ms: Millis, has_sole_kitchen: bool) {
+    pub(crate) fn note_kitchen(&mut self, kitchen: &Id, wall: u64, now_ms: Millis, has_sole_kitchen: bool) {
         if !PLAUSIBLE.contains(&wall) {
             return;
         }
@@ -82,11 +82,11 @@ impl ChainClock {
     }
 
     /// Returns true if kitchens have told their time, and none of them agrees with the chain's.
-    pub fn is_disputed(&self) -> bool {
+    pub(crate) fn is_disputed(&self) -> bool {
         !self.is_confirmed && !self.votes.is_empty()
     }
 
-    pub fn list_wrong_clocks(&mut self, machine: Now) -> Vec<WrongClock> {
+    pub(crate) fn list_wrong_clocks(&mut self, machine: Now) -> Vec<WrongClock> {
         self.correct(machine);
         let own = (None, measure_offset(machine.wall, machine.ms));
         let clocks = self.list_votes().map(|(kitchen, offset)| (Some(kitchen), offset)).chain([own]);

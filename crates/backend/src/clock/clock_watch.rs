@@ -18,12 +18,12 @@ pub(crate) struct ClockWatch {
 }
 
 impl ClockWatch {
-    pub fn new(core: Arc<Core>) -> Self {
+    pub(crate) fn new(core: Arc<Core>) -> Self {
         Self { core, reported: Mutex::default() }
     }
 
     /// Raises one escalation for each time that a clock goes wrong.
-    pub async fn report_wrong_clocks(&self) -> Result<(), Error> {
+    pub(crate) async fn report_wrong_clocks(&self) -> Result<(), Error> {
         let wrong = self.core.list_wrong_clocks();
         let own_ms = wrong.iter().find(|clock| clock.kitchen.is_none()).map_or(0, |clock| clock.ahead_ms);
         metrics::gauge!("brigade_backend_clock_error_seconds").set(own_ms as f64 / 1_000.0);

@@ -15,11 +15,11 @@ pub(crate) struct ClockDoubt {
 }
 
 impl ClockDoubt {
-    pub fn new(last_contact_wall: u64) -> Self {
+    pub(crate) fn new(last_contact_wall: u64) -> Self {
         Self { believed_wall: last_contact_wall, since_ms: None }
     }
 
-    pub fn is_suspect(&mut self, Now { wall, ms }: Now) -> bool {
+    pub(crate) fn is_suspect(&mut self, Now { wall, ms }: Now) -> bool {
         let has_jumped = self.believed_wall > 0 && wall > self.believed_wall + STEP_MS_MAX;
         if has_jumped && self.since_ms.is_none() {
             tracing::warn!("The clock has jumped ahead by more than a month, so no old data is deleted for a day");

@@ -116,7 +116,7 @@ impl PriceList {
 
 impl Layers {
     /// Returns the recipes that a rollback since the version `followed` has given their present value.
-    pub fn list_rolled_back(&self, followed: u64) -> Vec<Id> {
+    pub(crate) fn list_rolled_back(&self, followed: u64) -> Vec<Id> {
         let is_new = |rollout: &&Rollout| rollout.state == RolloutState::RolledBack && rollout.version > followed;
         let is_replaced = |id: &Id, rollout: &Rollout| {
             // A kitchen that was out of reach may get a rollback and a later change together.
@@ -133,7 +133,7 @@ impl Layers {
     }
 
     /// Returns the configuration to send. A recipe or setting that a rollout named, and that no layer has now, is to be restored.
-    pub fn merge(self) -> Configuration {
+    pub(crate) fn merge(self) -> Configuration {
         let mut document = self.all;
         let trials = self.rollouts.iter().filter(|rollout| rollout.is_on_trial_in(&self.groups));
         trials.map(|rollout| &rollout.change).chain([&self.own]).for_each(|change| document.apply(change));

@@ -30,7 +30,7 @@ pub(crate) struct Rollout {
 }
 
 impl Rollout {
-    pub fn new(id: Id, body: RolloutBody, added_by: String, wall: u64) -> Self {
+    pub(crate) fn new(id: Id, body: RolloutBody, added_by: String, wall: u64) -> Self {
         Self {
             id,
             state: RolloutState::Scheduled,
@@ -48,7 +48,7 @@ impl Rollout {
     }
 
     /// Returns the time of the next step that happens by itself.
-    pub fn find_due_wall(&self) -> Option<u64> {
+    pub(crate) fn find_due_wall(&self) -> Option<u64> {
         match self.state {
             RolloutState::Scheduled => Some(self.start_wall.unwrap_or(0)),
             RolloutState::Trial => self.release_wall,
@@ -56,17 +56,17 @@ impl Rollout {
         }
     }
 
-    pub fn is_on_trial_in(&self, groups: &BTreeSet<Id>) -> bool {
+    pub(crate) fn is_on_trial_in(&self, groups: &BTreeSet<Id>) -> bool {
         self.state == RolloutState::Trial && self.group.as_ref().is_some_and(|group| groups.contains(group))
     }
 
     /// Returns true if the latest step concerns a kitchen in these groups. Before the release, only the rollout's group is concerned.
-    pub fn concerns(&self, groups: &BTreeSet<Id>) -> bool {
+    pub(crate) fn concerns(&self, groups: &BTreeSet<Id>) -> bool {
         self.replaced.is_some() || self.group.as_ref().is_none_or(|group| groups.contains(group))
     }
 
     /// Returns the first recipe or setting that `other` names too.
-    pub fn find_overlap(&self, other: &Document) -> Option<String> {
+    pub(crate) fn find_overlap(&self, other: &Document) -> Option<String> {
         let recipe =
             self.change.recipes.keys().find(|id| other.recipes.contains_key(*id)).map(|id| format!("recipes.{id}"));
         let mut settings = self.change.settings.keys().filter(|name| other.settings.contains_key(*name));
@@ -74,7 +74,7 @@ impl Rollout {
     }
 
     /// Writes the change into the global document, and remembers what it replaces.
-    pub fn release_into(&mut self, all: &mut Document) {
+    pub(crate) fn release_into(&mut self, all: &mut Document) {
         let (recipes, settings) =
             (pick(&all.recipes, &self.change.recipes), pick(&all.settings, &self.change.settings));
         self.replaced = Some(Document { recipes, settings, ..Document::default() });
@@ -83,7 +83,7 @@ impl Rollout {
     }
 
     /// Takes a released change out of the global document. Returns false, and changes nothing, if a later change has replaced part of it.
-    pub fn withdraw_from(&self, all: &mut Document) -> bool {
+    pub(crate) fn withdraw_from(&self, all: &mut Document) -> bool {
         let Document { recipes, settings, .. } = &self.change;
         if pick(&all.recipes, recipes) != *recipes || pick(&all.settings, settings) != *settings {
             return false;

@@ -17,7 +17,7 @@ pub(super) fn is_stranded(row: &OrderRow, wall: u64) -> bool {
 }
 
 impl Intake {
-    pub async fn take_allergies(&mut self, connection: &mut Connection) -> Result<(), Error> {
+    pub(crate) async fn take_allergies(&mut self, connection: &mut Connection) -> Result<(), Error> {
         let listed = self.request.allergies.iter().flatten();
         for held in
             Vec::from_iter(listed.map(|entry| Held { order: entry.order.clone(), assignment: entry.assignment }))
@@ -27,7 +27,7 @@ impl Intake {
         Ok(())
     }
 
-    pub async fn take_allergy(
+    pub(crate) async fn take_allergy(
         &mut self,
         connection: &mut Connection,
         held: Held,
@@ -47,7 +47,7 @@ impl Intake {
         Ok(())
     }
 
-    pub async fn release_stranded(&mut self, connection: &mut Connection) -> Result<(), Error> {
+    pub(crate) async fn release_stranded(&mut self, connection: &mut Connection) -> Result<(), Error> {
         let stranded = Vec::from_iter(self.orders.values().filter(|row| self.strands(row)).map(|row| row.id.clone()));
         for order in stranded {
             if let Some(mut row) = store::lock_order(connection, &order).await?.filter(|row| self.strands(row)) {

@@ -8,7 +8,7 @@ use crate::store::{self, Connection, Erasures, Error};
 
 impl Intake {
     /// Must follow the outcomes, which close the orders.
-    pub async fn take_erasures(&mut self, connection: &mut Connection) -> Result<(), Error> {
+    pub(crate) async fn take_erasures(&mut self, connection: &mut Connection) -> Result<(), Error> {
         for order in self.request.erased.clone().unwrap_or_default() {
             let row = store::lock_order(connection, &order).await?;
             let own = row.filter(|row| row.standing.kitchen.as_ref() == Some(&self.kitchen));
@@ -23,7 +23,7 @@ impl Intake {
         Ok(())
     }
 
-    pub async fn change_erasures(
+    pub(crate) async fn change_erasures(
         &mut self,
         connection: &mut Connection,
         change: impl FnOnce(&mut Erasures) + Send,
@@ -39,7 +39,7 @@ impl Intake {
     }
 
     /// Completes an order that the database had lost.
-    pub async fn take_handover(&mut self, connection: &mut Connection, order: &Id) -> Result<(), Error> {
+    pub(crate) async fn take_handover(&mut self, connection: &mut Connection, order: &Id) -> Result<(), Error> {
         let handover = OrderHandover::find(self.request.handovers.as_deref(), order);
         let lacks_it = |row: &&mut store::OrderRow| {
             row.standing.kitchen.as_ref() == Some(&self.kitchen) && row.amendment.handover.is_empty()

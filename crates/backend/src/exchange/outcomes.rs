@@ -171,7 +171,7 @@ async fn count_return(connection: &mut Connection, intake: &mut Intake, row: &Or
 }
 
 impl Intake {
-    pub async fn read_order(&mut self, connection: &mut Connection, order: &Id) -> Result<(), Error> {
+    pub(crate) async fn read_order(&mut self, connection: &mut Connection, order: &Id) -> Result<(), Error> {
         self.orders.extend(store::order_in(connection, order).await?.map(|row| (order.clone(), row)));
         Ok(())
     }

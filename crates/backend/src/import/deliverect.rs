@@ -50,7 +50,7 @@ struct Product {
     sub_items: Vec<Product>,
 }
 
-pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportError> {
+pub(crate) fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportError> {
     let order = read_part::<Order>(payload, "")?;
     let key = format!("deliverect/{}", read_id(payload, "_id")?);
     let customer = order.customer.unwrap_or_default();
@@ -88,7 +88,7 @@ fn read_phone(customer: &Value) -> Option<String> {
 }
 
 /// Returns when the guest or the courier comes for the food.
-pub fn read_due_time(order: &Value, mapping: &Mapping) -> Result<Option<u64>, ImportError> {
+pub(crate) fn read_due_time(order: &Value, mapping: &Mapping) -> Result<Option<u64>, ImportError> {
     match read_time(order, "pickupTime")? {
         Some(wall) => Ok(Some(wall)),
         None => Ok(read_time(order, "deliveryTime")?.map(|wall| mapping.subtract_drive(wall))),
@@ -200,7 +200,7 @@ fn name_group(product: &Product, mapping: &Mapping) -> Option<String> {
     is_group(product, mapping).then(|| format!("{name:.200}"))
 }
 
-pub fn write_status(id: &str, state: State, reason: &str) -> StatusUpdate {
+pub(crate) fn write_status(id: &str, state: State, reason: &str) -> StatusUpdate {
     let status = match state {
         State::Waiting | State::Assigned | State::Accepted => 20,
         State::Starting | State::InProgress => 50,

@@ -12,7 +12,7 @@ pub struct Origin {
     pub revision: Option<u64>,
 }
 
-pub fn read_origin(platform: Platform, payload: &Value) -> Origin {
+pub(crate) fn read_origin(platform: Platform, payload: &Value) -> Origin {
     let (order, location, revision) = match platform {
         Platform::Deliverect => (payload, "location", "_updated"),
         Platform::Square => (square::find_order(payload), "location_id", "version"),

@@ -76,7 +76,7 @@ struct Recipient {
     phone_number: Option<String>,
 }
 
-pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportError> {
+pub(crate) fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportError> {
     if is_event(payload) {
         return Err(refuse(
             "this is an event of Square, which lists no items: fetch its order and send that, as examples/square does",
@@ -103,11 +103,11 @@ pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportEr
 }
 
 /// Returns true for the body of one of Square's webhooks.
-pub fn is_event(payload: &Value) -> bool {
+pub(crate) fn is_event(payload: &Value) -> bool {
     payload["event_id"].is_string() && payload["type"].is_string()
 }
 
-pub fn find_order(payload: &Value) -> &Value {
+pub(crate) fn find_order(payload: &Value) -> &Value {
     payload.get("order").unwrap_or(payload)
 }
 
@@ -121,13 +121,13 @@ fn find_fulfillment(payload: &Value) -> &Value {
 }
 
 /// Returns the IDs that a status update needs.
-pub fn read_reference(payload: &Value) -> Result<String, ImportError> {
+pub(crate) fn read_reference(payload: &Value) -> Result<String, ImportError> {
     let (order, fulfillment) = (find_order(payload), find_fulfillment(payload));
     Ok(format!("square/{}/{}/{}", read_id(order, "id")?, read_id(order, "location_id")?, read_id(fulfillment, "uid")?))
 }
 
 /// Returns when the guest or the courier comes for the food. `deliver_at` is the start of the period in which it must arrive.
-pub fn read_due_time(payload: &Value, mapping: &Mapping) -> Result<Option<u64>, ImportError> {
+pub(crate) fn read_due_time(payload: &Value, mapping: &Mapping) -> Result<Option<u64>, ImportError> {
     let (pickup, delivery) =
         (&find_fulfillment(payload)["pickup_details"], &find_fulfillment(payload)["delivery_details"]);
     let leaving = read_time(delivery, "deliver_at")?.map(|wall| mapping.subtract_drive(wall));
@@ -212,7 +212,7 @@ fn parse_quantity(text: &str) -> Result<f64, ImportError> {
     whole.ok_or_else(|| refuse("a quantity is invalid: use a whole number"))
 }
 
-pub fn write_status(
+pub(crate) fn write_status(
     [id, location, uid]: [&str; 3],
     state: State,
     version: Option<u64>,

@@ -35,7 +35,7 @@ impl Default for Statuses {
 }
 
 /// The parts of a payload, wherever its envelope has them.
-pub struct Parts<'a> {
+pub(crate) struct Parts<'a> {
     pub id: String,
     pub order: &'a Value,
     menus: &'a Value,
@@ -105,7 +105,7 @@ struct MenuOption {
     quantity: Quantity,
 }
 
-pub fn find_parts(payload: &Value) -> Result<Parts<'_>, ImportError> {
+pub(crate) fn find_parts(payload: &Value) -> Result<Parts<'_>, ImportError> {
     if let Some(order) = payload.get("order") {
         return Ok(Parts {
             id: read_id(order, "order_id")?,
@@ -123,7 +123,7 @@ pub fn find_parts(payload: &Value) -> Result<Parts<'_>, ImportError> {
     Ok(Parts { id: read_id(data, "id")?, order, menus: &order["order_menus"], paths })
 }
 
-pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportError> {
+pub(crate) fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportError> {
     let Parts { id, order, menus, paths: [order_path, menus_path] } = find_parts(payload)?;
     let destination = match order["order_type"].as_str() {
         Some("collection") => Some(Destination::Pickup),
@@ -155,7 +155,7 @@ pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportEr
 }
 
 /// Returns when the guest or the driver comes for the food. A delivery's time is that of its arrival.
-pub fn read_due_time(payload: &Value, mapping: &Mapping) -> Result<u64, ImportError> {
+pub(crate) fn read_due_time(payload: &Value, mapping: &Mapping) -> Result<u64, ImportError> {
     let Parts { order, paths: [path, _], .. } = find_parts(payload)?;
     let wall = convert_time(order, path, mapping)?;
     Ok(if order["order_type"] == "delivery" { mapping.subtract_drive(wall) } else { wall })
@@ -219,7 +219,7 @@ fn convert_option(group: &str, option: &MenuOption) -> Result<Modifier, ImportEr
     })
 }
 
-pub fn write_status(id: &str, state: State, reason: &str, statuses: &Statuses) -> StatusUpdate {
+pub(crate) fn write_status(id: &str, state: State, reason: &str, statuses: &Statuses) -> StatusUpdate {
     let status = match state {
         State::Waiting | State::Assigned | State::Accepted => statuses.pending,
         State::Starting | State::InProgress => statuses.preparing,

@@ -41,7 +41,7 @@ fn refuse(why: impl ToString) -> FieldError {
 
 impl Area {
     /// Reads an area that has been checked before.
-    pub fn read(source: Value) -> Result<Self, FieldError> {
+    pub(crate) fn read(source: Value) -> Result<Self, FieldError> {
         if source.get("type").is_none() {
             let circle =
                 Circle::deserialize(&source).ok().filter(|circle| (1..=REACH_M_MAX).contains(&circle.radius_m));
@@ -54,7 +54,7 @@ impl Area {
     }
 
     /// Reads and checks a new area.
-    pub fn check(mut source: Value) -> Result<Self, FieldError> {
+    pub(crate) fn check(mut source: Value) -> Result<Self, FieldError> {
         if let Some(radius) = source.get_mut("radius_m") {
             brigade_api::json::make_numbers_whole(radius);
         }
@@ -69,7 +69,7 @@ impl Area {
     }
 
     /// Refuses an area that its kitchen can't serve. This also catches swapped coordinates.
-    pub fn check_kitchen(&self, kitchen: Option<&Place>) -> Result<(), FieldError> {
+    pub(crate) fn check_kitchen(&self, kitchen: Option<&Place>) -> Result<(), FieldError> {
         let missing = || FieldError::new("place", "a kitchen with an area needs a place: set one, or remove the area");
         let kitchen = kitchen.ok_or_else(missing)?;
         let farthest_m = self.measure_reach_m(kitchen);
@@ -83,7 +83,7 @@ impl Area {
     }
 
     /// Returns the distance from the kitchen to the farthest point of the area, in metres.
-    pub fn measure_reach_m(&self, kitchen: &Place) -> u64 {
+    pub(crate) fn measure_reach_m(&self, kitchen: &Place) -> u64 {
         match &self.shape {
             Shape::RadiusM(radius_m) => *radius_m,
             Shape::Polygons(polygons, _) => {
@@ -93,12 +93,12 @@ impl Area {
     }
 
     /// Returns the area as the operator sent it.
-    pub fn source(&self) -> &Value {
+    pub(crate) fn source(&self) -> &Value {
         &self.source
     }
 
     /// Returns true if the guest is within the area, or on its edge.
-    pub fn contains(&self, kitchen: &Place, guest: &Place) -> bool {
+    pub(crate) fn contains(&self, kitchen: &Place, guest: &Place) -> bool {
         match &self.shape {
             Shape::RadiusM(radius_m) => kitchen.metres_to(guest) <= *radius_m,
             Shape::Polygons(polygons, bounds) => {

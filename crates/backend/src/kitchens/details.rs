@@ -33,7 +33,7 @@ struct Loaded {
 }
 
 impl DetailLoader {
-    pub async fn load_details(&self, core: &Core, directory: &Mutex<Directory>) {
+    pub(crate) async fn load_details(&self, core: &Core, directory: &Mutex<Directory>) {
         let mut loaded = self.0.lock().await;
         if core.now().ms < loaded.paused_until_ms {
             return;

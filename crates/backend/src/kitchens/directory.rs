@@ -28,7 +28,7 @@ const HALF_LIFE_MS: Millis = 60_000;
 static NO_REPORT: LazyLock<Report> = LazyLock::new(Report::default);
 
 #[derive(Clone, Debug, Default)]
-pub struct Directory {
+pub(crate) struct Directory {
     kitchens: BTreeMap<Id, Entry>,
     /// Tracks the exchange counter of each kitchen, including retired kitchens.
     watch: Watch,
@@ -72,41 +72,41 @@ pub(crate) struct Listing<'a> {
 }
 
 impl<'a> Listing<'a> {
-    pub fn id(&self) -> &'a Id {
+    pub(crate) fn id(&self) -> &'a Id {
         &self.row.registration.id
     }
 
-    pub fn name(&self) -> &'a str {
+    pub(crate) fn name(&self) -> &'a str {
         &self.row.registration.name
     }
 
-    pub fn is_working(&self) -> bool {
+    pub(crate) fn is_working(&self) -> bool {
         matches!(self.state, KitchenState::Normal | KitchenState::Degraded)
     }
 
     /// Returns true if the backend refuses the kitchen's exchanges until it is upgraded.
-    pub fn is_outdated(&self) -> bool {
+    pub(crate) fn is_outdated(&self) -> bool {
         self.row.report.as_ref().is_some_and(is_outdated)
     }
 
     /// Before the first report, this is the oldest version that the kitchen may have.
-    pub fn find_rules(&self) -> Rules {
+    pub(crate) fn find_rules(&self) -> Rules {
         self.report.rules.map_or(Rules::OLDEST, Rules)
     }
 
-    pub fn is_open_at(&self, wall: u64) -> bool {
+    pub(crate) fn is_open_at(&self, wall: u64) -> bool {
         self.report.hours.as_ref().is_none_or(|hours| hours.is_open(wall))
     }
 
     /// Returns the status to show. A kitchen that has nothing to cook outside its hours is `Closed`, even if it is switched off.
-    pub fn find_status(&self, wall: u64) -> KitchenState {
+    pub(crate) fn find_status(&self, wall: u64) -> KitchenState {
         if self.report.open_orders == 0 && !self.is_open_at(wall) { KitchenState::Closed } else { self.state }
     }
 }
 
 /// The current time, according to this instance's two clocks.
 #[derive(Clone, Copy, Debug)]
-pub struct Now {
+pub(crate) struct Now {
     /// Monotonic clock, in milliseconds.
     pub ms: Millis,
     /// Wall clock, in milliseconds since 1970. Used for display and to calculate promised times.
@@ -116,7 +116,7 @@ pub struct Now {
 impl Directory {
     /// Records each kitchen's exchange counter, and removes kitchens that no longer exist. Returns the kitchens whose cached rows are
     /// stale.
-    pub fn record_beats(&mut self, beats: &[Beat], now: Now) -> Vec<Id> {
+    pub(crate) fn record_beats(&mut self, beats: &[Beat], now: Now) -> Vec<Id> {
         let all: BTreeSet<&Id> = beats.iter().map(|b| &b.id).collect();
         self.watch.keep_only(|id| all.contains(id));
         let (mut stale, count) = (Vec::new(), self.kitchens.len());
@@ -248,7 +248,7 @@ impl Directory {
     }
 
     /// Replaces the counts of unconfirmed pizzas with those from the database.
-    pub fn set_unconfirmed(&mut self, counts: Vec<(Id, u64)>) {
+    pub(crate) fn set_unconfirmed(&mut self, counts: Vec<(Id, u64)>) {
         let counts: BTreeMap<Id, u64> = counts.into_iter().collect();
         for (id, entry) in &mut self.kitchens {
             entry.unconfirmed = counts.get(id).copied().unwrap_or(0);
@@ -256,7 +256,7 @@ impl Directory {
     }
 
     /// Adds a newly assigned order's pizzas to the kitchen's counts.
-    pub fn assigned(&mut self, kitchen: &Id, pizzas: u64) {
+    pub(crate) fn assigned(&mut self, kitchen: &Id, pizzas: u64) {
         if let Some(entry) = self.kitchens.get_mut(kitchen) {
             entry.unconfirmed += pizzas;
             entry.recent += pizzas;
@@ -264,7 +264,7 @@ impl Directory {
     }
 
     /// Undoes `assigned`, for an order that the kitchen did not get after all.
-    pub fn withdraw(&mut self, kitchen: &Id, pizzas: u64) {
+    pub(crate) fn withdraw(&mut self, kitchen: &Id, pizzas: u64) {
         if let Some(entry) = self.kitchens.get_mut(kitchen) {
             entry.unconfirmed = entry.unconfirmed.saturating_sub(pizzas);
             entry.recent = entry.recent.saturating_sub(pizzas);
@@ -272,7 +272,7 @@ impl Directory {
     }
 
     /// Adds the newest versions of configurations. Returns true if any version is new.
-    pub fn add_versions(&mut self, versions: Vec<(String, u64)>) -> bool {
+    pub(crate) fn add_versions(&mut self, versions: Vec<(String, u64)>) -> bool {
         let before = self.newest_version;
         for (scope, version) in versions {
             self.newest_version = self.newest_version.max(version);
@@ -281,23 +281,23 @@ impl Directory {
         self.newest_version > before
     }
 
-    pub fn newest_version(&self) -> u64 {
+    pub(crate) fn newest_version(&self) -> u64 {
         self.newest_version
     }
 
     /// Returns the configuration version that a kitchen should use.
-    pub fn version_for(&self, kitchen: &Id) -> u64 {
+    pub(crate) fn version_for(&self, kitchen: &Id) -> u64 {
         let of = |name: &str| self.versions.get(name).copied().unwrap_or(0);
         let groups = self.kitchens.get(kitchen).into_iter().flat_map(|entry| &entry.profile.groups);
         groups.map(|group| of(&group_scope(group))).fold(of("").max(of(kitchen.as_str())), u64::max)
     }
 
     /// Returns the kitchens' rows, ordered by ID.
-    pub fn rows(&self) -> impl Iterator<Item = &KitchenRow> {
+    pub(crate) fn rows(&self) -> impl Iterator<Item = &KitchenRow> {
         self.kitchens.values().map(|entry| &entry.row)
     }
 
-    pub fn row(&self, kitchen: &Id) -> Option<&KitchenRow> {
+    pub(crate) fn row(&self, kitchen: &Id) -> Option<&KitchenRow> {
         self.kitchens.get(kitchen).map(|entry| &entry.row)
     }
 
@@ -318,12 +318,12 @@ impl Directory {
     }
 
     /// Returns true if any kitchen currently offers the recipe, or if the recipe is on any kitchen's last known menu.
-    pub fn knows(&self, recipe: &Id) -> bool {
+    pub(crate) fn knows(&self, recipe: &Id) -> bool {
         self.rows().any(|row| row.knows(recipe))
     }
 
     /// Returns the state that a kitchen last reported, or `Unreachable` if it has not made contact recently.
-    pub fn state_of(&self, row: &KitchenRow, options: &Options, now: Now) -> KitchenState {
+    pub(crate) fn state_of(&self, row: &KitchenRow, options: &Options, now: Now) -> KitchenState {
         let Some(report) = &row.report else { return KitchenState::Unknown };
         if self.is_reachable(row, options, now) {
             KitchenState::reported(&report.state)

@@ -26,7 +26,7 @@ pub(super) struct Baseline {
 
 impl Baseline {
     /// `todays` are the kitchens' present business days.
-    pub async fn read(store: &Store, days: u64, wall: u64, todays: BTreeSet<u64>) -> Result<Self, Error> {
+    pub(crate) async fn read(store: &Store, days: u64, wall: u64, todays: BTreeSet<u64>) -> Result<Self, Error> {
         let mut baseline = Self { wall, days, tallies: BTreeMap::new(), past: BTreeMap::new() };
         for day in [wall / DAY_MS, wall / DAY_MS + 1].map(|next| next.saturating_sub(days)) {
             baseline.tallies.insert(day, store.tallies(day).await?);
@@ -40,11 +40,11 @@ impl Baseline {
     }
 
     /// Returns the wall-clock time at which the period began for a kitchen.
-    pub fn find_start(&self, report: Option<&Report>) -> u64 {
+    pub(crate) fn find_start(&self, report: Option<&Report>) -> u64 {
         self.find_first_day(report) * DAY_MS + Tally::find_day_start_ms(report)
     }
 
-    pub fn compute_figures(&self, kitchen: &Id, report: &Report) -> (Figures, KitchenResults) {
+    pub(crate) fn compute_figures(&self, kitchen: &Id, report: &Report) -> (Figures, KitchenResults) {
         let start = self.find_start(Some(report));
         let name_gap = |since_wall: u64| (since_wall > start).then(|| rfc3339(since_wall));
         let counted = self.sum_own_days(kitchen, report);

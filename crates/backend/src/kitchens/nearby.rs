@@ -22,7 +22,7 @@ pub(super) struct Nearby {
 
 impl Nearby {
     /// Indexes kitchens, each with its place and the distance in metres to the farthest point of its area.
-    pub fn of<'a>(kitchens: impl Iterator<Item = (&'a Id, Option<(Place, u64)>)>) -> Self {
+    pub(crate) fn of<'a>(kitchens: impl Iterator<Item = (&'a Id, Option<(Place, u64)>)>) -> Self {
         let (mut located, mut unlocated) = (Vec::new(), Vec::new());
         for (id, reach) in kitchens {
             match reach {
@@ -33,12 +33,12 @@ impl Nearby {
         Self { located: RTree::bulk_load(located), unlocated }
     }
 
-    pub fn has_locations(&self) -> bool {
+    pub(crate) fn has_locations(&self) -> bool {
         self.located.size() > 0
     }
 
     /// Returns, ordered by ID, the kitchens that are within `metres` or whose area may contain the guest, and some without a location.
-    pub fn find(&self, guest: &Place, metres: u64) -> Vec<&Id> {
+    pub(crate) fn find(&self, guest: &Place, metres: u64) -> Vec<&Id> {
         let near = self.located.locate_in_envelope_intersecting(surround(guest, metres)).map(|kitchen| &kitchen.data);
         let mut found: Vec<&Id> = near.chain(&self.unlocated).collect();
         found.sort_unstable();

@@ -65,7 +65,7 @@ pub(crate) struct Content {
 }
 
 impl Content {
-    pub fn of(answer: &ExchangeAnswer) -> Self {
+    pub(crate) fn of(answer: &ExchangeAnswer) -> Self {
         let held = |order: &Id, assignment| Held { order: order.clone(), assignment };
         Self {
             assigned: answer.assignments.iter().map(|a| held(&a.order, a.assignment)).collect(),
@@ -77,7 +77,7 @@ impl Content {
         }
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 }

@@ -48,7 +48,7 @@ impl Watch {
     }
 
     /// Removes all kitchens for which `is_there` returns false.
-    pub fn keep_only(&mut self, is_there: impl Fn(&Id) -> bool) {
+    pub(crate) fn keep_only(&mut self, is_there: impl Fn(&Id) -> bool) {
         self.seen.retain(|kitchen, _| is_there(kitchen));
     }
 

@@ -124,7 +124,7 @@ pub(super) fn mention_decision(entry: AuditEntry, allergy: &Allergy) -> AuditEnt
 
 impl KitchenCopy<'_> {
     /// Adds the copy to the stored order. Returns the order if it has changed. `row` may have been read without a lock.
-    pub async fn store(
+    pub(crate) async fn store(
         &self,
         connection: &mut Connection,
         row: &OrderRow,

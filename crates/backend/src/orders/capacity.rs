@@ -29,7 +29,7 @@ pub(super) struct Claim {
 
 impl Claim {
     /// Returns the order's claim, or None if nothing that it needs is limited.
-    pub fn of(demand: &Demand<'_>, kitchen: &Listing<'_>, wall: u64) -> Option<Self> {
+    pub(crate) fn of(demand: &Demand<'_>, kitchen: &Listing<'_>, wall: u64) -> Option<Self> {
         let (report, items) = (kitchen.report, &demand.body.items);
         let needs_stock = demand.due_wall() <= wall + RESERVE_AHEAD_MS && report.stock.is_some();
         let due_wall = demand.body.ready_wall().filter(|_| !demand.is_accepted);
@@ -44,12 +44,16 @@ impl Claim {
     }
 
     /// Like `check`, but keeps other transactions from claiming the same kitchen until this one ends.
-    pub async fn lock_and_check(&self, connection: &mut Connection, wall: u64) -> Result<Result<(), Exclusion>, Error> {
+    pub(crate) async fn lock_and_check(
+        &self,
+        connection: &mut Connection,
+        wall: u64,
+    ) -> Result<Result<(), Exclusion>, Error> {
         store::lock_kitchen(connection, &self.kitchen).await?;
         self.check(connection, wall).await
     }
 
-    pub async fn check(&self, connection: &mut Connection, wall: u64) -> Result<Result<(), Exclusion>, Error> {
+    pub(crate) async fn check(&self, connection: &mut Connection, wall: u64) -> Result<Result<(), Exclusion>, Error> {
         let Some(report) = store::kitchen_in(connection, &self.kitchen).await?.and_then(|row| row.report) else {
             return Ok(Err(Exclusion::NotReported));
         };

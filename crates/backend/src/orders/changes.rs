@@ -20,7 +20,7 @@ pub(super) const SUPERSEDED: &str =
 /// A record of the changes to an order.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Amendment {
+pub(crate) struct Amendment {
     /// The order's original items. None if they have never changed.
     pub placed: Option<Vec<Item>>,
     /// The order's original note, labels and time. None if they have never changed.
@@ -92,7 +92,7 @@ fn is_zero(number: &u64) -> bool {
 /// A part of an order that an edit can name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Part {
+pub(crate) enum Part {
     Items,
     Note,
     Ticket,

@@ -2,7 +2,7 @@
 
 pub(crate) mod adopting;
 pub(crate) mod allergy;
-pub mod amendment;
+pub(crate) mod amendment;
 mod capacity;
 pub(crate) mod changes;
 mod choosing;

@@ -136,7 +136,7 @@ impl Standing {
     }
 
     /// Decides on a kitchen's report that it has opened a READY order again, to replace one of its pizzas.
-    pub fn reopen(&self, kitchen: &Id, assignment: u64) -> Verdict {
+    pub(crate) fn reopen(&self, kitchen: &Id, assignment: u64) -> Verdict {
         match self.apply_progress(kitchen, assignment, Progress::InProgress) {
             Verdict::Unchanged(Why::Closed) if self.state == State::Ready => self.at(State::InProgress),
             verdict => verdict,

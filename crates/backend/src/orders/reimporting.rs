@@ -16,7 +16,7 @@ use crate::store::{self, Connection, Error, OrderRow};
 
 /// The parts of a platform's message that staff can also change.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Message {
+pub(crate) struct Message {
     items: Vec<Item>,
     details: OrderDetails,
     avoid: Allergens,

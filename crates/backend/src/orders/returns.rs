@@ -13,16 +13,16 @@ const RETURNS_MAX: u32 = 3;
 pub(crate) struct Returns(BTreeMap<Id, u32>);
 
 impl Returns {
-    pub const NONE: &'static Self = &Self(BTreeMap::new());
+    pub(crate) const NONE: &'static Self = &Self(BTreeMap::new());
 
     /// Adds a return. `is_refusal` is true if the kitchen was working and still did not accept the order, so asking it again is pointless.
-    pub fn with_return(&self, kitchen: &Id, is_refusal: bool) -> Self {
+    pub(crate) fn with_return(&self, kitchen: &Id, is_refusal: bool) -> Self {
         let mut counts = self.0.clone();
         *counts.entry(kitchen.clone()).or_default() += if is_refusal { RETURNS_MAX } else { 1 };
         Self(counts)
     }
 
-    pub fn excludes(&self, kitchen: &Id) -> bool {
+    pub(crate) fn excludes(&self, kitchen: &Id) -> bool {
         self.0.get(kitchen).is_some_and(|count| *count >= RETURNS_MAX)
     }
 }

@@ -45,7 +45,7 @@ pub(super) struct Setting<'a> {
 }
 
 impl<'a> Demand<'a> {
-    pub fn new(id: Option<&'a Id>, body: &'a NewOrder, wall: u64) -> Self {
+    pub(crate) fn new(id: Option<&'a Id>, body: &'a NewOrder, wall: u64) -> Self {
         let returns = Returns::NONE;
         Self {
             id,
@@ -59,7 +59,7 @@ impl<'a> Demand<'a> {
         }
     }
 
-    pub fn of(row: &'a OrderRow) -> Self {
+    pub(crate) fn of(row: &'a OrderRow) -> Self {
         Self {
             is_accepted: true,
             returns: &row.returns,
@@ -68,16 +68,16 @@ impl<'a> Demand<'a> {
         }
     }
 
-    pub fn to_allergy(self) -> Allergy {
+    pub(crate) fn to_allergy(self) -> Allergy {
         self.row.map_or_else(|| self.body.to_allergy(), OrderRow::to_allergy)
     }
 
-    pub fn due_wall(&self) -> u64 {
+    pub(crate) fn due_wall(&self) -> u64 {
         self.body.ready_wall().unwrap_or(self.placed_wall + self.body.promise_ms)
     }
 
     /// Returns the requirements for `choose_kitchen`. Only an order that is being placed is refused for being late.
-    pub fn to_wanted(self, setting: &Setting<'_>) -> Wanted<'a> {
+    pub(crate) fn to_wanted(self, setting: &Setting<'_>) -> Wanted<'a> {
         Wanted {
             items: &self.body.items,
             note: &self.body.note,

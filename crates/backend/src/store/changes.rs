@@ -8,7 +8,7 @@ use brigade_protocol::Id;
 use super::{Error, Store, int, number, text};
 
 /// Special value of `kitchen` that marks a notification as a token revocation. It is not a valid ID.
-pub const REVOCATION: &str = "!";
+pub(crate) const REVOCATION: &str = "!";
 
 /// Special value of `kitchen`: starts are held, and every instance must read the kitchens again.
 pub(crate) const RECOVERY: &str = "?";
@@ -49,7 +49,7 @@ impl Store {
     }
 
     /// Returns the sequence number of the last change, or 0.
-    pub async fn last_change(&self) -> Result<u64, Error> {
+    pub(crate) async fn last_change(&self) -> Result<u64, Error> {
         let sql = "SELECT CAST(COALESCE(MAX(seq), 0) AS BIGINT) AS seq FROM changes";
         number(&sqlx::query(sql).fetch_one(&self.read).await?, "seq")
     }
@@ -72,7 +72,7 @@ pub(super) async fn add_change(
 }
 
 /// Deletes changes that are old enough for every instance to have read them. The newest one stays, as the instances' anchor.
-pub async fn prune_changes(connection: &mut AnyConnection, before_wall: u64) -> Result<u64, Error> {
+pub(crate) async fn prune_changes(connection: &mut AnyConnection, before_wall: u64) -> Result<u64, Error> {
     let query = sqlx::query("DELETE FROM changes WHERE wall < $1 AND seq < (SELECT MAX(seq) FROM changes)");
     Ok(query.bind(int(before_wall)).execute(connection).await?.rows_affected())
 }

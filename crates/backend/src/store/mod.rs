@@ -28,28 +28,31 @@ use connection::backlog::Backlog;
 use connection::pool::Pool;
 use connection::postgres::Postgres;
 
-pub use access::audit::{AuditEntry, AuditFilter, AuditRow, add_audit};
-pub use access::deliveries::{expire_deliveries, prune_deliveries, redeliver};
-pub use access::tokens::{
-    Holder, Role, TokenRow, add_token, record_use, remove_token, remove_tokens, take_token, token_in,
-};
+pub(crate) use access::audit::add_audit;
+pub use access::audit::{AuditEntry, AuditFilter, AuditRow};
+pub(crate) use access::deliveries::prune_deliveries;
+pub use access::deliveries::{expire_deliveries, redeliver};
+pub use access::tokens::{Holder, Role, TokenRow, add_token, record_use};
+pub(crate) use access::tokens::{remove_token, remove_tokens, take_token, token_in};
 pub use access::webhooks::remove_webhook;
-pub use changes::{REVOCATION, prune_changes};
+pub(crate) use changes::{REVOCATION, prune_changes};
 pub use error::Error;
-pub use kitchens::claims::{Claim, claim, renew_claims};
-pub use kitchens::escalations::{Escalation, acknowledge, add_escalation};
+pub(crate) use kitchens::claims::renew_claims;
+pub use kitchens::claims::{Claim, claim};
+pub(crate) use kitchens::escalations::add_escalation;
+pub use kitchens::escalations::{Escalation, acknowledge};
 pub(crate) use kitchens::replace_report;
 pub(crate) use kitchens::upgrades::{end_switch_order, order_switches};
 pub use kitchens::{Beat, KitchenRow, Mode, Registration, increment_beat, lock_at_beat, put_kitchen, retire_kitchen};
 pub use menu::configurations::{StoredConfiguration, put_configuration};
-pub use orders::early_cancellations::{add_early_cancellation, find_early_cancellation};
+pub(crate) use orders::early_cancellations::{add_early_cancellation, find_early_cancellation};
 pub use orders::history::HistoryRow;
 pub use orders::lists::OrderFilter;
-pub use orders::{
-    Change, NewOrder, OrderRow, amend_order, change_order, insert_order, list_open_orders, lock_order, order_in,
-};
+pub use orders::{Change, NewOrder, OrderRow, change_order, insert_order};
+pub(crate) use orders::{amend_order, list_open_orders, lock_order, order_in};
 pub use recovery::backup::{BackupError, back_up, restore, restore_at};
-pub use reports::logs::{LogFilter, StoredLine, add_logs};
+pub(crate) use reports::logs::add_logs;
+pub use reports::logs::{LogFilter, StoredLine};
 
 pub(crate) use access::alerts::record_alert;
 pub(crate) use access::webhooks::put_webhook;
@@ -185,7 +188,7 @@ impl Store {
 
     /// Returns how often to poll for changes made by other backend instances, as an interval in milliseconds. The interval is longer for
     /// SQLite, because a SQLite file is used by only one instance.
-    pub fn poll_interval_ms(&self) -> u64 {
+    pub(crate) fn poll_interval_ms(&self) -> u64 {
         match &self.write {
             Write::Grouped(_) => 1_000,
             Write::Pool(_) => 50,

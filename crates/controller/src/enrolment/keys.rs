@@ -53,11 +53,11 @@ impl NodeSecrets {
 }
 
 /// Returns a secret for one purpose. The result reveals nothing about `key`.
-pub fn derive_secret(key: &str, purpose: &str) -> String {
+pub(crate) fn derive_secret(key: &str, purpose: &str) -> String {
     secret::digest(&format!("{} {purpose}", secret::digest(&format!("{purpose} {key}"))))
 }
 
-pub fn derive_token(key: &str) -> String {
+pub(crate) fn derive_token(key: &str) -> String {
     format!("brigade_{}", derive_secret(key, "token"))
 }
 
@@ -69,11 +69,6 @@ pub struct Recipient<'a> {
     pub addresses: [&'a str; 2],
     pub secrets: NodeSecrets,
     pub is_witness: bool,
-}
-
-/// Creates the files that a new kitchen's nodes will share.
-pub fn create_common(dir: &Path, kitchen: &str) -> Result<()> {
-    create_common_for(dir, kitchen, &[])
 }
 
 /// Like `create_common`. Browsers will also trust the CA for these hosts, even if they are not local.

@@ -83,7 +83,7 @@ pub(crate) struct Search {
 
 impl Search {
     /// Runs until this future is dropped.
-    pub async fn run(self) {
+    pub(crate) async fn run(self) {
         let http = PeerHttp::new(&self.dialer);
         loop {
             let hosts = self.group.find_hosts(&self.dir).await;

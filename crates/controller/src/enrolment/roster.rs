@@ -32,7 +32,7 @@ pub(crate) struct Roster {
 
 impl Roster {
     /// Runs until this future is dropped.
-    pub async fn run(self, dir: &Path) {
+    pub(crate) async fn run(self, dir: &Path) {
         let mut may_found = dir.join(keys::FOUNDER).exists();
         loop {
             sleep(CHECK_INTERVAL).await;

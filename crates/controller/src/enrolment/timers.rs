@@ -19,7 +19,7 @@ use crate::config::{Config, RaftConfig};
 const FILE: &str = "timers.json";
 
 /// Longest supported round trip between nodes, in milliseconds. Opening a connection takes four, and must end within a second.
-pub const ROUND_TRIP_MS_MAX: u64 = 200;
+pub(crate) const ROUND_TRIP_MS_MAX: u64 = 200;
 /// Longest supported sync, in milliseconds.
 pub const SYNC_MS_MAX: u64 = 1_000;
 

@@ -30,7 +30,7 @@ pub(crate) struct Answer {
 
 impl Elsewhere {
     /// Draws the conclusion for the replica `own`. A refused connection proves nothing, because a firewall can refuse one too.
-    pub fn conclude(own: NodeId, voters: &BTreeSet<NodeId>, answers: Vec<Answer>) -> Self {
+    pub(crate) fn conclude(own: NodeId, voters: &BTreeSet<NodeId>, answers: Vec<Answer>) -> Self {
         let is_leaderless = |node: &NodeId| *node == own || answers.iter().any(|a| a.node == *node && !a.has_contact);
         let undecided = voters.iter().filter(|node| !is_leaderless(node)).count();
         // A witness stands outside the kitchen, so staff may be unable to reach it.

@@ -14,7 +14,7 @@ mod findings;
 mod nodes;
 mod observer;
 mod ovens;
-pub mod question;
+pub(crate) mod question;
 pub(crate) mod reach;
 pub(crate) mod setup;
 #[cfg(test)]
@@ -39,11 +39,11 @@ use findings::Finding;
 use ovens::Unattended;
 use question::{describe_question_at, join, name_order};
 
-pub use brigade_api::kitchen::headline::{Headline, Level};
+pub(crate) use brigade_api::kitchen::headline::{Headline, Level};
 
-pub use control::Control;
+pub(crate) use control::Control;
 pub(crate) use control::Evidence;
-pub use observer::{Observer, ReplicaFacts};
+pub(crate) use observer::{Observer, ReplicaFacts};
 
 /// Maximum total size of the headline messages that are sent to a tablet, in bytes. They are sent as part of a lease message, which is
 /// limited to 4,096 bytes.
@@ -115,7 +115,7 @@ struct Facts {
     next_order: Option<String>,
 }
 
-pub fn build_headline(
+pub(crate) fn build_headline(
     kitchen: &Kitchen,
     now: Millis,
     replica: ReplicaFacts,
@@ -142,7 +142,7 @@ pub(crate) fn build_headline_with_neighbours(
 }
 
 /// Returns the headline in the form that a tablet shows. If it is too long, the last messages are omitted.
-pub fn shorten_for_tablet(mut headline: Headline) -> brigade_protocol::Headline {
+pub(crate) fn shorten_for_tablet(mut headline: Headline) -> brigade_protocol::Headline {
     while json!(headline.messages).to_string().len() > TABLET_BYTES_MAX {
         headline.messages.pop();
     }
@@ -183,7 +183,7 @@ pub(crate) fn describe_isolation(replica: ReplicaFacts, elsewhere: Elsewhere) ->
 
 /// Returns the backend problem to report, if any. `observed` is what the node in charge has seen. An expired lease alone is not reported,
 /// because the lease is renewed only while an order is waiting.
-pub fn find_backend_problem(
+pub(crate) fn find_backend_problem(
     kitchen: &Kitchen,
     now: Millis,
     observed: Option<BackendProblem>,
@@ -193,7 +193,7 @@ pub fn find_backend_problem(
     observed.filter(|problem| *problem == BackendProblem::Rejected).or(blocked).or(observed)
 }
 
-pub fn describe_backend_problem(problem: BackendProblem) -> Message {
+pub(crate) fn describe_backend_problem(problem: BackendProblem) -> Message {
     Message::new(match problem {
         BackendProblem::Rejected => "headline.backend_rejected",
         BackendProblem::Silent => "headline.backend_silent",
@@ -202,7 +202,7 @@ pub fn describe_backend_problem(problem: BackendProblem) -> Message {
 }
 
 /// Returns true if the kitchen is outside its opening hours, and has nothing to cook. Its devices may then be switched off.
-pub fn is_closed(kitchen: &Kitchen, wall: u64) -> bool {
+pub(crate) fn is_closed(kitchen: &Kitchen, wall: u64) -> bool {
     !kitchen.is_open_at(wall) && kitchen.active_orders().next().is_none()
 }
 

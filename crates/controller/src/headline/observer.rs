@@ -26,7 +26,7 @@ const DELAYED_MS: Millis = 10_000;
 
 /// Tracks since when each condition has held on this replica.
 #[derive(Debug, Default)]
-pub struct Observer {
+pub(crate) struct Observer {
     control: Control,
     is_cooking_stuck: bool,
     delayed: Onset,
@@ -42,7 +42,7 @@ pub struct Observer {
 
 /// The inputs to the headline that are not part of the replicated state.
 #[derive(Clone, Debug, Default)]
-pub struct ReplicaFacts {
+pub(crate) struct ReplicaFacts {
     pub is_cut_off: bool,
     /// True if the devices have been without control for longer than an election takes.
     pub is_control_lost: bool,
@@ -80,7 +80,7 @@ impl Observer {
     }
 
     /// Records the current conditions, and returns the facts that follow from them.
-    pub fn observe(
+    pub(crate) fn observe(
         &mut self,
         node: &RaftNode,
         backend_problem: Option<BackendProblem>,
@@ -131,7 +131,7 @@ impl Observer {
     }
 
     /// Returns true if this replica has no contact with a majority in `term`. Raft keeps naming the last leader of such a term.
-    pub fn is_isolated(&self, term: u64) -> bool {
+    pub(crate) fn is_isolated(&self, term: u64) -> bool {
         self.term == term && self.isolated.exceeds(ISOLATED_MS, boottime_ms())
     }
 

@@ -32,7 +32,7 @@ pub(super) struct Loss {
 }
 
 impl Unattended {
-    pub fn find(kitchen: &Kitchen, now: Millis) -> Option<Self> {
+    pub(crate) fn find(kitchen: &Kitchen, now: Millis) -> Option<Self> {
         let ovens = kitchen.list_unattended_ovens(now);
         let losses = ovens.iter().filter_map(|found| {
             let is_on_belt = kitchen.device(&found.oven)?.facts.conveyor.is_some();
@@ -66,7 +66,7 @@ impl Unattended {
     }
 
     /// Returns the cause, in the robot's words too if it gave any.
-    pub fn describe(&self) -> impl Iterator<Item = Message> {
+    pub(crate) fn describe(&self) -> impl Iterator<Item = Message> {
         let quote = |(robot, words): &(String, String)| {
             Message::new("headline.said").with("speaker", robot).with("words", words)
         };
@@ -75,7 +75,7 @@ impl Unattended {
             .chain(self.complaint.as_ref().map(quote))
     }
 
-    pub fn describe_time_left(&self) -> Option<Message> {
+    pub(crate) fn describe_time_left(&self) -> Option<Message> {
         let Loss { left_ms, is_on_belt, pizza, place } = self.next.clone()?;
         let left_s = left_ms / 1_000;
         let left_s = if left_s < STEP_S { left_s } else { left_s - left_s % STEP_S };
@@ -85,7 +85,7 @@ impl Unattended {
     }
 
     /// Returns the instruction to save the pizzas by hand, if any can be saved.
-    pub fn ask_for_rescue(&self) -> Vec<Message> {
+    pub(crate) fn ask_for_rescue(&self) -> Vec<Message> {
         let ovens = join(&self.ovens);
         match &self.clearance {
             _ if self.next.is_none() || !self.needs_hands => Vec::new(),

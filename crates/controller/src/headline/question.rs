@@ -10,9 +10,9 @@ use brigade_kitchen::{DeviceId, Kitchen, Millis, Misfit, OrderId, PizzaId, Place
 use super::allergies;
 use super::reach::apply_clearance;
 use crate::names::{find_number, name_option};
-pub use crate::names::{name_order, name_recipe};
+pub(crate) use crate::names::{name_order, name_recipe};
 
-pub fn describe_question(question: &Question, kitchen: &Kitchen) -> Message {
+pub(crate) fn describe_question(question: &Question, kitchen: &Kitchen) -> Message {
     describe_question_at(question, kitchen, kitchen.now())
 }
 
@@ -178,13 +178,13 @@ fn count_twins(kitchen: &Kitchen) -> usize {
 }
 
 /// Returns the prompt for operators if nothing is known about the robots. It never sends a person into the line while they may move.
-pub fn write_prompt(question: &Question) -> String {
+pub(crate) fn write_prompt(question: &Question) -> String {
     let precaution = if question.find_station().is_some() { "Stop the robots first. " } else { "" };
     format!("{precaution}{}", question.text())
 }
 
 /// Returns a list such as `oven1, oven2`.
-pub fn join(names: impl IntoIterator<Item = impl ToString>) -> String {
+pub(crate) fn join(names: impl IntoIterator<Item = impl ToString>) -> String {
     names.into_iter().map(|name| name.to_string()).collect::<Vec<_>>().join(", ")
 }
 

@@ -20,20 +20,20 @@ use super::problems::{Kind, Problem};
 use super::state::Api;
 
 /// Header that contains the log index of the state that the response reflects.
-pub const INDEX_HEADER: HeaderName = HeaderName::from_static("brigade-index");
+pub(crate) const INDEX_HEADER: HeaderName = HeaderName::from_static("brigade-index");
 /// Response header for stale reads. It contains the maximum age of the response in milliseconds, or `unknown`.
-pub const STALENESS_HEADER: HeaderName = HeaderName::from_static("brigade-staleness-ms");
+pub(crate) const STALENESS_HEADER: HeaderName = HeaderName::from_static("brigade-staleness-ms");
 
 /// Maximum time that a request waits for a leader during an election.
-pub const LEADER_WAIT: Duration = Duration::from_millis(1_000);
+pub(crate) const LEADER_WAIT: Duration = Duration::from_millis(1_000);
 /// Maximum delay between retries while waiting for a leader.
-pub const RETRY_PAUSE: Duration = Duration::from_millis(50);
+pub(crate) const RETRY_PAUSE: Duration = Duration::from_millis(50);
 
 /// The response to a small order fits into a buffer of this size.
 const BODY_BYTES: usize = 1_024;
 
 /// A response, with the log index of the state that it reflects.
-pub struct Answer<T> {
+pub(crate) struct Answer<T> {
     pub body: T,
     /// Log index of the last entry that the response reflects.
     pub index: u64,
@@ -45,7 +45,7 @@ pub struct Answer<T> {
 
 /// Maximum age of a stale response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Staleness {
+pub(crate) enum Staleness {
     /// Maximum age in milliseconds: the time since a majority last confirmed this replica as leader.
     AtMost(u64),
     /// The age is unknown, because a follower can't tell how far behind it is.
@@ -54,14 +54,14 @@ pub enum Staleness {
 
 impl<T> Answer<T> {
     /// Applies `map` to the body, leaving the other fields unchanged.
-    pub fn map<U>(self, map: impl FnOnce(T) -> U) -> Answer<U> {
+    pub(crate) fn map<U>(self, map: impl FnOnce(T) -> U) -> Answer<U> {
         Answer { body: map(self.body), index: self.index, staleness: self.staleness, status: self.status }
     }
 }
 
 impl<T> Answer<Option<T>> {
     /// Unwraps an optional body. If the body is None, returns the error produced by `otherwise`.
-    pub fn or(self, otherwise: impl FnOnce() -> Problem) -> Result<Answer<T>, Problem> {
+    pub(crate) fn or(self, otherwise: impl FnOnce() -> Problem) -> Result<Answer<T>, Problem> {
         let Self { body, index, staleness, status } = self;
         Ok(Answer { body: body.ok_or_else(otherwise)?, index, staleness, status })
     }
@@ -69,7 +69,7 @@ impl<T> Answer<Option<T>> {
 
 impl<T> Answer<Result<T, Problem>> {
     /// Converts an `Answer` of a `Result` into a `Result` of an `Answer`.
-    pub fn transpose(self) -> Result<Answer<T>, Problem> {
+    pub(crate) fn transpose(self) -> Result<Answer<T>, Problem> {
         let Self { body, index, staleness, status } = self;
         Ok(Answer { body: body?, index, staleness, status })
     }

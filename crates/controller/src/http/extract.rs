@@ -18,7 +18,7 @@ brigade_web::extractors!();
 
 /// The ID of an existing object, such as a token to revoke or an order to cancel. Earlier releases accepted `.` and `..` as IDs. HTTP
 /// clients strip `.` and `..` from URL paths, so these two IDs must be written as `~.` and `~..`.
-pub struct Existing<T>(pub T);
+pub(crate) struct Existing<T>(pub T);
 
 impl<T: FromStr<Err = BadId> + TryFrom<String, Error = BadId>> FromStr for Existing<T> {
     type Err = BadId;
@@ -35,7 +35,7 @@ impl<T: FromStr<Err = BadId> + TryFrom<String, Error = BadId>> FromStr for Exist
 #[derive(IntoParams)]
 #[into_params(parameter_in = Path)]
 #[expect(dead_code, reason = "only used in the OpenAPI description")]
-pub struct PizzaPath {
+pub(crate) struct PizzaPath {
     /// Pizza ID: order number, item and generation.
     #[param(pattern = r"^(0|[1-9]\d{0,18})\.(0|[1-9]\d{0,3})\.(0|[1-9]\d{0,3})$", example = "17.2.0")]
     id: String,
@@ -44,7 +44,7 @@ pub struct PizzaPath {
 /// Whether a read must be up to date.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
-pub enum Consistency {
+pub(crate) enum Consistency {
     /// The response reflects every write that any replica had acknowledged before the request was made.
     #[default]
     Linearizable,
@@ -56,7 +56,7 @@ pub enum Consistency {
 #[derive(Clone, Copy, Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub struct Plain {
+pub(crate) struct Plain {
     /// `linearizable` includes every change that was confirmed before the request. `stale` is faster, but the response may be out of date. Default:
     /// `linearizable`.
     #[serde(default)]
@@ -65,14 +65,14 @@ pub struct Plain {
 }
 
 /// Returns the ID from the `Idempotency-Key` header. `what` names the kind of object being created, and is used in the error message.
-pub fn key_of<T: FromStr<Err: std::fmt::Display>>(headers: &HeaderMap, what: &str) -> Result<T, Problem> {
+pub(crate) fn key_of<T: FromStr<Err: std::fmt::Display>>(headers: &HeaderMap, what: &str) -> Result<T, Problem> {
     let missing = || Problem::new(Kind::MissingIdempotencyKey, format!("{SEND_KEY}. It becomes the ID of the {what}"));
     let key = idempotency_key(headers).ok_or_else(missing)?;
     key.parse().map_err(|e: T::Err| Problem::new(Kind::BadId, e))
 }
 
 /// Validates text for the audit log and returns it unchanged. The text must fit the length limit and must not contain control characters.
-pub fn check_text(name: &str, text: String, characters_max: usize) -> Result<String, Problem> {
+pub(crate) fn check_text(name: &str, text: String, characters_max: usize) -> Result<String, Problem> {
     refuse_controls(name, &text).map_err(|why| Problem::new(Kind::Invalid, why))?;
     if text.chars().count() <= characters_max {
         return Ok(text);

@@ -15,7 +15,7 @@ use brigade_web::problems;
 pub use brigade_web::TYPE_PREFIX;
 
 /// Header indicating that the request was not applied. A replica that forwarded the request may then retry it.
-pub const NOT_APPLIED_HEADER: HeaderName = HeaderName::from_static("brigade-not-applied");
+pub(crate) const NOT_APPLIED_HEADER: HeaderName = HeaderName::from_static("brigade-not-applied");
 
 problems! {
     /// The request body is not valid JSON.
@@ -174,18 +174,18 @@ impl Problem {
     }
 
     /// Returns the problem for a request that needs a leader when none is known.
-    pub fn no_leader() -> Self {
+    pub(crate) fn no_leader() -> Self {
         Self::new(Kind::NoLeader, "an election usually takes less than a second: try again").not_applied()
     }
 
     /// Returns the problem for a request that is reserved for root tokens.
-    pub fn needs_root() -> Self {
+    pub(crate) fn needs_root() -> Self {
         let detail = "this request needs a root token: run ctl on a node that `brigade init` or `join` has set up, or use the kitchen's first admin token, or the one in access.admin_token_file";
         Self::new(Kind::Forbidden, detail)
     }
 
     /// Returns the problem for a write that may or may not have been applied.
-    pub fn outcome_unknown() -> Self {
+    pub(crate) fn outcome_unknown() -> Self {
         let detail = "the request timed out, and may or may not have been applied. It is safe to repeat it with the same ID or key";
         Self::new(Kind::OutcomeUnknown, detail)
     }

@@ -14,21 +14,21 @@ use super::access::Caller;
 use super::extract::check_text;
 use super::problems::Problem;
 
-pub use brigade_api::kitchen::audit::Word;
+pub(crate) use brigade_api::kitchen::audit::Word;
 
 /// Header with the name of the person making the request. The name is not verified.
-pub const ACTOR_HEADER: HeaderName = HeaderName::from_static("brigade-actor");
+pub(crate) const ACTOR_HEADER: HeaderName = HeaderName::from_static("brigade-actor");
 /// Header with the reason for the request.
-pub const REASON_HEADER: HeaderName = HeaderName::from_static("brigade-reason");
+pub(crate) const REASON_HEADER: HeaderName = HeaderName::from_static("brigade-reason");
 
 /// Maximum length of the actor's name, in characters.
-pub const ACTOR_LENGTH_MAX: usize = 100;
+pub(crate) const ACTOR_LENGTH_MAX: usize = 100;
 /// Maximum length of the reason, in characters.
-pub const REASON_LENGTH_MAX: usize = 200;
+pub(crate) const REASON_LENGTH_MAX: usize = 200;
 
 /// The caller that sent a write request, together with the name and reason given in the request headers.
 #[derive(Clone, Debug)]
-pub struct Requester {
+pub(crate) struct Requester {
     caller: Caller,
     word: Word,
 }
@@ -47,17 +47,17 @@ impl<S: Send + Sync> FromRequestParts<S> for Requester {
 }
 
 impl Requester {
-    pub fn new(caller: Caller, word: Word) -> Self {
+    pub(crate) fn new(caller: Caller, word: Word) -> Self {
         Self { caller, word }
     }
 
     /// Builds the audit context from the name and reason in the headers.
-    pub fn context_from_headers(&self) -> Result<AuditContext, Problem> {
+    pub(crate) fn context_from_headers(&self) -> Result<AuditContext, Problem> {
         self.audit_context(&Word::default())
     }
 
     /// Builds the audit context from the name and reason in the body, falling back to the headers.
-    pub fn audit_context(&self, said: &Word) -> Result<AuditContext, Problem> {
+    pub(crate) fn audit_context(&self, said: &Word) -> Result<AuditContext, Problem> {
         let said_or = |said: &Option<String>, header: &Option<String>| {
             said.clone().filter(|said| !said.trim().is_empty()).or_else(|| header.clone())
         };

@@ -45,19 +45,19 @@ pub(crate) struct Status {
 }
 
 impl Printer {
-    pub fn new(address: &str) -> Self {
+    pub(crate) fn new(address: &str) -> Self {
         let has_port = address.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
         let address = if has_port { address.to_owned() } else { format!("{address}:{DEFAULT_PORT}") };
         Self { address, connection: None }
     }
 
     /// Returns the status of a printer that has been sent nothing.
-    pub async fn check(&mut self) -> Result<Status, PrinterFault> {
+    pub(crate) async fn check(&mut self) -> Result<Status, PrinterFault> {
         self.read_status(ANSWER_TIME).await
     }
 
     /// Opens a new connection for a label, because the printer may have closed the last one unnoticed.
-    pub async fn connect(&mut self) -> Result<(), PrinterFault> {
+    pub(crate) async fn connect(&mut self) -> Result<(), PrinterFault> {
         self.connection = None;
         let stream = timeout(ANSWER_TIME, TcpStream::connect(&self.address)).await.ok().and_then(Result::ok);
         self.connection = Some(BufReader::new(stream.ok_or(PrinterFault::Unreachable)?));
@@ -65,7 +65,7 @@ impl Printer {
     }
 
     /// Sends a label on the connection that `connect` has opened. After an error, it may still be printed.
-    pub async fn send(&mut self, zpl: &str) -> Result<(), PrinterFault> {
+    pub(crate) async fn send(&mut self, zpl: &str) -> Result<(), PrinterFault> {
         let mut connection = self.connection.take().ok_or(PrinterFault::Unreachable)?;
         let written =
             timeout(PRINT_TIME, connection.write_all(zpl.as_bytes())).await.map_err(|_| PrinterFault::Stuck)?;
@@ -78,7 +78,7 @@ impl Printer {
     }
 
     /// Asks for the status, and waits this long for it. A printer that has hung up is asked again on a new connection.
-    pub async fn read_status(&mut self, patience: Duration) -> Result<Status, PrinterFault> {
+    pub(crate) async fn read_status(&mut self, patience: Duration) -> Result<Status, PrinterFault> {
         let is_reused = self.connection.is_some();
         match self.ask(patience).await? {
             Err(error) if is_reused && error.kind() == ErrorKind::UnexpectedEof => self.ask(patience).await?,
@@ -133,7 +133,7 @@ impl Status {
     }
 
     /// Returns true if a picture for this stock would run off the printer's labels.
-    pub fn is_too_short_for(self, stock: Stock) -> bool {
+    pub(crate) fn is_too_short_for(self, stock: Stock) -> bool {
         self.length.is_some_and(|dots| 100 * dots < (100 - SHORTFALL_PCT) * stock.height)
     }
 }

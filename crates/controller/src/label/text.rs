@@ -13,7 +13,7 @@ use super::{Bitmap, MARGIN, Stock};
 const GLYPH_HEIGHT: usize = 16;
 
 /// Writes paragraphs from top to bottom.
-pub struct Pen {
+pub(crate) struct Pen {
     pub bitmap: Bitmap,
     /// Vertical position of the top of the next line, in dots.
     pub top: usize,
@@ -28,18 +28,18 @@ pub struct Pen {
 }
 
 impl Pen {
-    pub fn new(stock: Stock, width: usize, heading: String) -> Self {
+    pub(crate) fn new(stock: Stock, width: usize, heading: String) -> Self {
         let (top, font) = (stock.convert(MARGIN / 2), Box::new(Unifont::open()));
         Self { bitmap: Bitmap::new(stock), top, width, font, stock, heading, is_in_band: false }
     }
 
     /// Returns the largest scale at which the text fits on one line.
-    pub fn fit_scale(&mut self, text: &str) -> usize {
+    pub(crate) fn fit_scale(&mut self, text: &str) -> usize {
         let scale_max = self.width / self.measure_text(text).max(1);
         (1..).take_while(|scale| self.stock.convert(*scale) <= scale_max).count()
     }
 
-    pub fn draw_rule(&mut self) {
+    pub(crate) fn draw_rule(&mut self) {
         self.make_room(self.stock.convert(12));
         self.bitmap.fill_box(self.stock.convert(MARGIN), self.top, self.width, self.stock.convert(3));
         self.top += self.stock.convert(12);
@@ -58,15 +58,15 @@ impl Pen {
         self.draw_line(&format!("({}) {}", pages + 1, self.heading), scale, scale + 1);
     }
 
-    pub fn write_plain(&mut self, text: &str, scale: usize) {
+    pub(crate) fn write_plain(&mut self, text: &str, scale: usize) {
         self.write_paragraph(text, scale, scale);
     }
 
-    pub fn write_bold(&mut self, text: &str, scale: usize) {
+    pub(crate) fn write_bold(&mut self, text: &str, scale: usize) {
         self.write_paragraph(text, scale, scale + scale.div_ceil(2));
     }
 
-    pub fn write_band(&mut self, text: &str, scale: usize) {
+    pub(crate) fn write_band(&mut self, text: &str, scale: usize) {
         self.is_in_band = true;
         self.write_bold(text, scale);
         self.is_in_band = false;

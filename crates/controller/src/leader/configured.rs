@@ -47,7 +47,7 @@ impl BackendConfig {
     }
 
     /// Returns the limits on what the backend may change.
-    pub fn change_limits(&self) -> ChangeLimits {
+    pub(crate) fn change_limits(&self) -> ChangeLimits {
         let accept_configuration = self.accept_configuration.unwrap_or(self.mode == Mode::Pull);
         ChangeLimits { margin_ms: self.lease_margin_ms, accept_configuration }
     }

@@ -43,7 +43,7 @@ impl Pulse {
     }
 
     /// Returns the device's uptime at the time `mono` (CLOCK_BOOTTIME).
-    pub fn up_at(&self, mono: Millis) -> Millis {
+    pub(crate) fn up_at(&self, mono: Millis) -> Millis {
         self.up_ms.saturating_add(mono.saturating_sub(self.heard_ms))
     }
 }
@@ -116,7 +116,7 @@ impl Memory {
     }
 
     /// Returns true if the device has been retired, and its facts were previously refused because it had changed its kind.
-    pub fn may_retry_facts(&self, device: &Device) -> bool {
+    pub(crate) fn may_retry_facts(&self, device: &Device) -> bool {
         let is_acceptable = |facts: &Facts| facts.kind != device.facts.kind && facts.check().is_ok();
         device.standing == Standing::Retired && self.refused.get(&device.id).is_some_and(is_acceptable)
     }

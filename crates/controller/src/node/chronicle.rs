@@ -15,14 +15,14 @@ use brigade_replica::{Digest, Observer};
 
 /// Writes a controller's actions to a history file.
 #[derive(Clone, Debug)]
-pub struct HistoryRecorder {
+pub(crate) struct HistoryRecorder {
     node: NodeId,
     writer: Arc<Writer>,
 }
 
 impl HistoryRecorder {
     /// Opens a history file for appending, and records that the process has started.
-    pub fn open(path: &Path, node: NodeId) -> io::Result<Self> {
+    pub(crate) fn open(path: &Path, node: NodeId) -> io::Result<Self> {
         let chronicle = Self { node, writer: Arc::new(Writer::append_to(path)?) };
         chronicle.write([ReplicaEvent::Began]);
         Ok(chronicle)
@@ -37,7 +37,7 @@ impl HistoryRecorder {
 
     /// Records the start and end of each of this node's tenures. Runs until the sender of `status` is dropped. A tenure is not recorded if
     /// it both begins and ends between two reads of the status.
-    pub async fn follow(self, mut status: watch::Receiver<Status>) {
+    pub(crate) async fn follow(self, mut status: watch::Receiver<Status>) {
         let mut before = None;
         loop {
             let now = Some(status.borrow_and_update().clone()).filter(|s| s.in_charge).and_then(|s| s.epoch);

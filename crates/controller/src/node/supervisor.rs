@@ -14,7 +14,7 @@ use brigade_replica::RaftNode;
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The components, in the order in which they stop after the leader task.
-pub struct Supervisor {
+pub(crate) struct Supervisor {
     observers: JoinSet<()>,
     services: JoinSet<()>,
     stop_services: CancellationToken,
@@ -23,7 +23,7 @@ pub struct Supervisor {
 }
 
 impl Supervisor {
-    pub fn new(node: RaftNode, broker: Option<Broker>) -> Self {
+    pub(crate) fn new(node: RaftNode, broker: Option<Broker>) -> Self {
         Self {
             observers: JoinSet::new(),
             services: JoinSet::new(),
@@ -34,7 +34,7 @@ impl Supervisor {
     }
 
     /// Starts a server that the node can't do without. It must end when the token that it receives is cancelled, and no sooner.
-    pub fn spawn_server<F>(&mut self, name: &'static str, serve: impl FnOnce(CancellationToken) -> F)
+    pub(crate) fn spawn_server<F>(&mut self, name: &'static str, serve: impl FnOnce(CancellationToken) -> F)
     where
         F: Future<Output = ()> + Send + 'static,
     {
@@ -43,7 +43,7 @@ impl Supervisor {
     }
 
     /// Starts a restartable service. Each start gets a clone of `input`, and must end when the token is cancelled.
-    pub fn spawn<T, F>(&mut self, name: &'static str, input: T, service: fn(T, CancellationToken) -> F)
+    pub(crate) fn spawn<T, F>(&mut self, name: &'static str, input: T, service: fn(T, CancellationToken) -> F)
     where
         T: Clone + Send + 'static,
         F: Future<Output = ()> + Send + 'static,
@@ -53,7 +53,7 @@ impl Supervisor {
     }
 
     /// Starts a restartable task that observes the leader task. It is aborted when the leader task has ended.
-    pub fn spawn_observer<T, F>(&mut self, name: &'static str, input: T, observer: fn(T) -> F)
+    pub(crate) fn spawn_observer<T, F>(&mut self, name: &'static str, input: T, observer: fn(T) -> F)
     where
         T: Clone + Send + 'static,
         F: Future<Output = ()> + Send + 'static,
@@ -64,7 +64,7 @@ impl Supervisor {
     /// Waits until `stop` is cancelled or the replica has a fatal error, then stops all components. Returns the fatal error, if any.
     ///
     /// The leader task reacts to `stop` itself. It ends first, because it must hand over leadership while the replica is still running.
-    pub async fn supervise(mut self, leader: JoinHandle<()>, stop: &CancellationToken) -> Option<Arc<str>> {
+    pub(crate) async fn supervise(mut self, leader: JoinHandle<()>, stop: &CancellationToken) -> Option<Arc<str>> {
         let fatal = wait_for_end(&self.node, stop).await;
         if fatal.is_some() {
             leader.abort();

@@ -12,7 +12,7 @@ use brigade_replica::RaftNode;
 use brigade_web::webhook::{IN_FLIGHT_MAX, Job, Queue, Sender, dispatch};
 
 /// Runs until `stop` is cancelled.
-pub async fn run(node: RaftNode, sender: Arc<Sender>, stop: CancellationToken) {
+pub(crate) async fn run(node: RaftNode, sender: Arc<Sender>, stop: CancellationToken) {
     stop.run_until_cancelled(dispatch(ReplicatedQueue(node), sender)).await;
 }
 

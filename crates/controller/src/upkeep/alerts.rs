@@ -47,7 +47,7 @@ pub(crate) async fn test_here(node: &RaftNode, sender: &Sender) -> Result<(), St
 
 impl Upkeep {
     /// Returns a sentence for each node from which a test did not arrive.
-    pub async fn test_alerts(&self) -> Vec<String> {
+    pub(crate) async fn test_alerts(&self) -> Vec<String> {
         let may_lead = |node: NodeId| !self.is_witness(node);
         let own = async {
             let node = self.node.node_id();

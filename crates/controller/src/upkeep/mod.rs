@@ -82,7 +82,7 @@ pub(crate) struct Member {
 
 impl Upkeep {
     /// `dialer` is for the peer port.
-    pub fn new(
+    pub(crate) fn new(
         node: RaftNode,
         config: Arc<Config>,
         sender: Arc<Sender>,
@@ -106,7 +106,7 @@ impl Upkeep {
     }
 
     /// Returns the routes on the peer port.
-    pub fn route(self: &Arc<Self>) -> Router {
+    pub(crate) fn route(self: &Arc<Self>) -> Router {
         let [reporting, requesting, testing, granting] = [(); 4].map(|()| self.clone());
         Router::new()
             .route(REPORT_PATH, get(async move || Json(reporting.write_report())))
@@ -119,7 +119,7 @@ impl Upkeep {
     }
 
     /// Runs until this future is dropped.
-    pub async fn run(self: Arc<Self>) {
+    pub(crate) async fn run(self: Arc<Self>) {
         let backing_up = async {
             if let Some(options) = &self.config.backup {
                 backups::run(self.node.clone(), options, self.request.clone(), &self.backups).await;
@@ -159,7 +159,7 @@ impl Upkeep {
         }
     }
 
-    pub fn is_overdue(&self, backup: &Backup) -> bool {
+    pub(crate) fn is_overdue(&self, backup: &Backup) -> bool {
         let age_ms = u128::from(wall_ms().saturating_sub(backup.wall));
         self.config.backup.as_ref().is_some_and(|options| age_ms > 2 * options.every().as_millis())
     }
@@ -209,7 +209,7 @@ impl Upkeep {
         }
     }
 
-    pub fn list_members(&self) -> Vec<Member> {
+    pub(crate) fn list_members(&self) -> Vec<Member> {
         let describe = |node: NodeId| {
             let heard = match node == self.node.node_id() {
                 true => Some((self.write_report(), boottime_ms())),
@@ -227,14 +227,14 @@ impl Upkeep {
     }
 
     /// Returns the newest backup that any node has copied to another place. Times in the future are wrong, and are ignored.
-    pub fn find_newest_copy(&self) -> Option<Backup> {
+    pub(crate) fn find_newest_copy(&self) -> Option<Backup> {
         let mut copies: Vec<Backup> = self.backups.borrow().copy.iter().cloned().collect();
         copies.extend(self.heard.lock().values().filter_map(|(report, _)| report.backups.as_ref()?.copy.clone()));
         copies.into_iter().filter(|copy| copy.wall <= wall_ms()).max_by_key(|copy| copy.wall)
     }
 
     /// Returns the settings for a new node. Before rules version 10, only the running nodes know them.
-    pub fn list_kitchen_settings(&self) -> NodeSettings {
+    pub(crate) fn list_kitchen_settings(&self) -> NodeSettings {
         let mut settings: NodeSettings =
             self.list_members().into_iter().flat_map(|member| member.report.settings).collect();
         settings.extend(
@@ -244,7 +244,7 @@ impl Upkeep {
     }
 
     /// Asks every node for a backup, and returns the request's number.
-    pub async fn request_backups(&self) -> u64 {
+    pub(crate) async fn request_backups(&self) -> u64 {
         let handled = self.list_members().into_iter().filter_map(|member| Some(member.report.backups?.request)).max();
         let number = wall_ms().max(handled.unwrap_or(0).max(self.request.load(Relaxed)) + 1);
         self.request.fetch_max(number, Relaxed);

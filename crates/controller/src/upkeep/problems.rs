@@ -11,7 +11,7 @@ use super::{Member, Upkeep};
 
 impl Upkeep {
     /// The messages quote no command's output and no URL, because every viewer sees them.
-    pub fn list_problems(&self) -> Vec<KitchenProblem> {
+    pub(crate) fn list_problems(&self) -> Vec<KitchenProblem> {
         let members = self.list_members();
         let mut problems: Vec<Message> = members.iter().flat_map(list_own_problems).collect();
         let has_copier = |member: &Member| !member.is_responding || member.report.settings.contains_key(COPY_COMMAND);

@@ -33,7 +33,7 @@ pub struct Override {
 
 impl Override {
     /// Returns the request body.
-    pub fn to_body(&self) -> Value {
+    pub(crate) fn to_body(&self) -> Value {
         json!(OverrideBody { overrides: self.owners.clone(), ..OverrideBody::default() })
     }
 }

@@ -26,7 +26,7 @@ pub struct Confirmation {
     confirm: Confirm,
 }
 
-pub async fn confirm(session: &Session, asked: Confirmation, out: Out<'_>) -> Result<(), Failure> {
+pub(crate) async fn confirm(session: &Session, asked: Confirmation, out: Out<'_>) -> Result<(), Failure> {
     let view: MenuDocumentView = parse(&session.client.get("/v1/menu/document").await?)?;
     let mut menu = expand_menu(&view.menu).map_err(|why| Failure::Unreadable { why })?;
     if let Some(id) = asked.dishes.iter().find(|id| !view.menu.dishes.contains_key(*id)) {

@@ -45,7 +45,7 @@ pub struct Export {
     file: Option<PathBuf>,
 }
 
-pub async fn import(session: &Session, mut import: Import, out: Out<'_>) -> Result<(), Failure> {
+pub(crate) async fn import(session: &Session, mut import: Import, out: Out<'_>) -> Result<(), Failure> {
     let ImportPreview { preview, reading, .. } = read_preview(session, &mut import, out).await?;
     if !preview.errors.is_empty() {
         let errors: Vec<String> =
@@ -123,7 +123,7 @@ fn read_file(path: &Path) -> Result<Vec<u8>, Failure> {
     Ok(bytes)
 }
 
-pub async fn export(session: &Session, Export { file }: Export, out: Out<'_>) -> Result<(), Failure> {
+pub(crate) async fn export(session: &Session, Export { file }: Export, out: Out<'_>) -> Result<(), Failure> {
     let is_workbook =
         file.as_deref().and_then(Path::extension).is_some_and(|extension| extension.eq_ignore_ascii_case("xlsx"));
     let path = format!("/v1/menu/export?format={}", if is_workbook { "xlsx" } else { "csv" });

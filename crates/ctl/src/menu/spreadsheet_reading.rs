@@ -15,7 +15,7 @@ use crate::{Failure, text};
 const LAWS: [&str; 2] = ["eu", "us"];
 
 #[derive(Clone, Debug, Default, Args)]
-pub struct Answers {
+pub(crate) struct Answers {
     /// Meaning of a column, such as Hinweise=Allergens or Vegan=ignore. Can be repeated.
     #[arg(long = "column", value_name = "HEADING=MEANING", value_parser = parse_column)]
     columns: Vec<(String, String)>,

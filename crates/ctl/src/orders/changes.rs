@@ -65,7 +65,7 @@ pub struct Items {
 }
 
 /// Sends the change and returns the updated order.
-pub async fn send(session: &Session, mut change: Change) -> Result<Value, Failure> {
+pub(crate) async fn send(session: &Session, mut change: Change) -> Result<Value, Failure> {
     if let Change::Add(Items { id, .. })
     | Change::Replace(Items { id, .. })
     | Change::Edit { id, .. }

@@ -18,7 +18,7 @@ pub struct Pizzas {
 }
 
 impl Pizzas {
-    pub fn into_items(self) -> Vec<Value> {
+    pub(crate) fn into_items(self) -> Vec<Value> {
         self.recipes
     }
 }
@@ -58,7 +58,7 @@ fn parse_option(field: &str) -> Result<Value, String> {
 }
 
 /// Formats the items of an order on one line.
-pub fn describe_items(items: &[Extensible<Item>]) -> String {
+pub(crate) fn describe_items(items: &[Extensible<Item>]) -> String {
     let describe = |item: &Extensible<Item>| match item {
         Extensible::Known(item) if item.note.is_empty() => item.to_string(),
         Extensible::Known(item) => format!("{item} {:?}", item.note),

@@ -18,7 +18,7 @@ pub fn text<T: Serialize>(value: T) -> String {
 }
 
 /// Formats a duration, for example as `4m 05s` or `-12s`.
-pub fn span(duration: impl Milliseconds) -> String {
+pub(crate) fn span(duration: impl Milliseconds) -> String {
     let Some(ms) = duration.to_ms() else { return "-".to_owned() };
     let (sign, s) = (if ms < 0 { "-" } else { "" }, ms.unsigned_abs() / 1_000);
     match s {
@@ -29,7 +29,7 @@ pub fn span(duration: impl Milliseconds) -> String {
 }
 
 /// Like `span`, but with tenths of a second below one minute.
-pub fn seconds(ms: Option<u64>) -> String {
+pub(crate) fn seconds(ms: Option<u64>) -> String {
     match ms {
         Some(ms @ ..60_000) => format!("{}.{}s", ms / 1_000, ms % 1_000 / 100),
         _ => span(ms),
@@ -37,7 +37,7 @@ pub fn seconds(ms: Option<u64>) -> String {
 }
 
 /// The type of a field whose name ends in `_ms`.
-pub trait Milliseconds {
+pub(crate) trait Milliseconds {
     fn to_ms(self) -> Option<i64>;
 }
 

@@ -106,7 +106,7 @@ impl Backend {
     }
 
     /// Returns a URL that opens the backend's web page and signs the visitor in as the operator.
-    pub fn page_url(&self) -> String {
+    pub(crate) fn page_url(&self) -> String {
         format!("{}/#token={OPERATOR}", self.url)
     }
 

@@ -76,7 +76,7 @@ impl Client {
 
     /// Returns the line's capacity if at least `devices` devices are present and all of them are up. Otherwise returns None. Does not check
     /// the kitchen's status, because a kitchen with a single after-oven robot never reaches NORMAL.
-    pub async fn line_if_up(&self, devices: usize) -> Option<Line> {
+    pub(crate) async fn line_if_up(&self, devices: usize) -> Option<Line> {
         let there = self.get("/v1/devices").await?.pointer("/items")?.as_array()?.len();
         if there < devices {
             return None;
@@ -206,7 +206,7 @@ impl Client {
     }
 
     /// Returns the IDs of all devices of the given kind.
-    pub async fn devices_of_kind(&self, kind: &str) -> Option<Vec<String>> {
+    pub(crate) async fn devices_of_kind(&self, kind: &str) -> Option<Vec<String>> {
         let devices = self.get("/v1/devices").await?;
         let of_kind = devices["items"].as_array()?.iter().filter(|d| d["kind"] == kind);
         Some(of_kind.filter_map(|d| Some(d["id"].as_str()?.to_owned())).collect())
@@ -259,7 +259,7 @@ impl Client {
     }
 
     /// Returns true if every replica is ready to process requests.
-    pub async fn are_all_ready(&self) -> bool {
+    pub(crate) async fn are_all_ready(&self) -> bool {
         let answers = self.apis.iter().map(|api| self.http.get(format!("{api}/readyz")).send());
         futures::future::join_all(answers).await.into_iter().all(|answer| answer.is_ok_and(|a| a.status().is_success()))
     }

@@ -191,7 +191,7 @@ impl Site {
     }
 
     /// Returns the arguments for the process that runs the devices.
-    pub fn device_args(&self) -> Vec<String> {
+    pub(crate) fn device_args(&self) -> Vec<String> {
         let mut args = vec!["device".to_owned(), "--kitchen".to_owned(), self.name.clone()];
         args.extend(self.brokers.iter().flat_map(|url| ["--broker".to_owned(), url.clone()]));
         args.extend(["--speed-pct".to_owned(), (100 * self.speed).to_string()]);
@@ -217,7 +217,7 @@ impl Site {
     }
 
     /// Returns the path of a node's configuration.
-    pub fn node_config(&self, node: u64) -> PathBuf {
+    pub(crate) fn node_config(&self, node: u64) -> PathBuf {
         self.dir.join(format!("node{node}.toml"))
     }
 
@@ -257,7 +257,7 @@ impl Site {
     }
 
     /// Returns true if the kitchen uses the ports that the README refers to.
-    pub fn has_fixed_ports(&self) -> bool {
+    pub(crate) fn has_fixed_ports(&self) -> bool {
         self.ports.are_fixed()
     }
 
@@ -266,7 +266,7 @@ impl Site {
     }
 
     /// Returns the socket for the demo's control API.
-    pub fn control_socket(&self) -> std::io::Result<TcpListener> {
+    pub(crate) fn control_socket(&self) -> std::io::Result<TcpListener> {
         self.ports.control.try_clone()
     }
 

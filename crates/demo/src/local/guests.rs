@@ -11,7 +11,7 @@ const NAMES: [&str; 7] = ["Ada", "Bruno", "Chiara", "Deniz", "Emil", "Farah", "G
 const FOR_LATER: u32 = 5;
 
 /// Returns the path and body of each PUT request for order number `n`.
-pub fn list_requests(n: u32, id: &str, mut order: Value, speed: u64) -> Vec<(String, Value)> {
+pub(crate) fn list_requests(n: u32, id: &str, mut order: Value, speed: u64) -> Vec<(String, Value)> {
     let path = format!("/v1/orders/{id}");
     order["display_number"] = (n + 1).to_string().into();
     order["guest_name"] = NAMES[n as usize % NAMES.len()].into();

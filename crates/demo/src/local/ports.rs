@@ -32,7 +32,7 @@ pub(super) struct Ports {
 
 impl Ports {
     /// Reserves the fixed ports if `prefers_fixed` is true and all of them are free. Otherwise, reserves random ports.
-    pub fn reserve(prefers_fixed: bool) -> io::Result<Self> {
+    pub(crate) fn reserve(prefers_fixed: bool) -> io::Result<Self> {
         Self::reserve_preferring(prefers_fixed.then_some(&FIXED))
     }
 
@@ -46,7 +46,7 @@ impl Ports {
         Ok(Self { peers: three(0), relayed: three(10), apis, brokers, control, _claim: claim })
     }
 
-    pub fn are_fixed(&self) -> bool {
+    pub(crate) fn are_fixed(&self) -> bool {
         self.apis[0].port() == FIXED.apis[0]
     }
 }

@@ -119,7 +119,7 @@ impl Processes {
     }
 
     /// Breaks or repairs a simulated device.
-    pub fn send_fault(&mut self, fault: &Fault) -> Result<()> {
+    pub(crate) fn send_fault(&mut self, fault: &Fault) -> Result<()> {
         self.tell_devices(fault)
     }
 
@@ -147,7 +147,7 @@ impl Processes {
     }
 
     /// Restarts the controllers that were killed or marked as dead at least `RESTART_DELAY` ago.
-    pub fn restart_dead(&mut self) -> Result<()> {
+    pub(crate) fn restart_dead(&mut self) -> Result<()> {
         for (node, state) in &mut self.controllers {
             if matches!(state, Controller::Dead { since } if since.elapsed() >= RESTART_DELAY) {
                 let (config, log) = &self.configs[node];

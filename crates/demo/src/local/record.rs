@@ -26,7 +26,7 @@ impl Record {
     }
 
     /// Reads the file from byte `offset`, and appends the facts that concern pizzas. Returns the offset for the next call.
-    pub fn read_more(&mut self, path: &Path, offset: u64) -> std::io::Result<u64> {
+    pub(crate) fn read_more(&mut self, path: &Path, offset: u64) -> std::io::Result<u64> {
         let (mut file, mut bytes) = (File::open(path)?, Vec::new());
         file.seek(SeekFrom::Start(offset))?;
         file.read_to_end(&mut bytes)?;
@@ -53,7 +53,7 @@ impl Record {
 
     /// Like [`Record::delivered`], but also ignores the pizzas in `binned`. Staff threw those pizzas away by hand, so no device recorded
     /// their removal.
-    pub fn delivered_except(&self, binned: &BTreeSet<PizzaId>) -> BTreeMap<(u64, u16), usize> {
+    pub(crate) fn delivered_except(&self, binned: &BTreeSet<PizzaId>) -> BTreeMap<(u64, u16), usize> {
         let unfit = &self.unfit() | binned;
         let mut items: BTreeMap<(u64, u16), usize> = BTreeMap::new();
         for (pizza, _) in self.pizzas("packed") {
@@ -68,7 +68,7 @@ impl Record {
     }
 
     /// Returns the facts about the pizzas of the order with this number.
-    pub fn list_facts(&self, order: u64) -> Vec<&DeviceFact> {
+    pub(crate) fn list_facts(&self, order: u64) -> Vec<&DeviceFact> {
         self.0.iter().filter(|fact| fact.item().is_some_and(|(number, _)| number == order)).collect()
     }
 
@@ -89,7 +89,7 @@ impl Record {
     }
 
     /// Like [`Record::made_twice`], but the pizzas in `binned` do not count as delivered.
-    pub fn made_twice_except(&self, binned: &BTreeSet<PizzaId>) -> usize {
+    pub(crate) fn made_twice_except(&self, binned: &BTreeSet<PizzaId>) -> usize {
         let mut starts: BTreeMap<(&str, u32), usize> = BTreeMap::new();
         for fact in self.0.iter().filter(|f| f.event == "started") {
             if let (Some(task), Some(att)) = (&fact.task, fact.att) {

@@ -3,10 +3,10 @@
 use serde_json::{Value, json};
 
 /// The currency of the sample menu, unless a replayed file has another.
-pub const CURRENCY: &str = "EUR";
+pub(crate) const CURRENCY: &str = "EUR";
 
 /// Adds a price, ingredients, allergens and options to a recipe returned by `GET /v1/recipes/{id}`. Returns the result as a request body.
-pub fn add_options(mut recipe: Value, currency: &str) -> Value {
+pub(crate) fn add_options(mut recipe: Value, currency: &str) -> Value {
     recipe.as_object_mut().map(|fields| (fields.remove("id"), fields.remove("version")));
     let amount = if recipe["title"].as_str().is_some_and(|title| title.starts_with("Mar")) { 850 } else { 1_100 };
     recipe["price"] = json!({ "amount": amount, "currency": currency });
@@ -23,7 +23,7 @@ pub fn add_options(mut recipe: Value, currency: &str) -> Value {
 }
 
 /// Returns the body of order number `n`. Every third order has a size, options and notes.
-pub fn build_order(n: u32, recipes: &[String]) -> Value {
+pub(crate) fn build_order(n: u32, recipes: &[String]) -> Value {
     let mut order = json!({ "items": recipes });
     if n % 3 == 1 {
         let options = json!([{ "id": "anchovies", "part": "left" }, { "id": "cheese", "quantity": 2 }]);

@@ -28,14 +28,14 @@ pub(super) struct Arms {
 }
 
 impl Arms {
-    pub fn install(&mut self, device: &Id, facts: &Facts) {
+    pub(crate) fn install(&mut self, device: &Id, facts: &Facts) {
         if facts.conveyor.is_some() || facts.layout.interval_ms > 0 {
             self.rows.insert(device.clone(), facts.layout.count_rows());
         }
     }
 
     /// Starts any motion but `home`. Such a motion assumes that the arm is outside, so it hits the place in which the arm has stopped.
-    pub fn start_motion(&mut self, gripper: &Place, target: Option<Place>, is_load: bool) {
+    pub(crate) fn start_motion(&mut self, gripper: &Place, target: Option<Place>, is_load: bool) {
         let robot = &gripper.device;
         if let Some((station, _)) = self.positions.remove(gripper) {
             self.collision.get_or_insert_with(|| format!("{robot} started a task while it stood in {station}"));
@@ -54,7 +54,7 @@ impl Arms {
         self.positions.insert(gripper.clone(), position);
     }
 
-    pub fn leave(&mut self, gripper: &Place) {
+    pub(crate) fn leave(&mut self, gripper: &Place) {
         self.positions.remove(gripper);
     }
 }

@@ -26,12 +26,12 @@ struct Rider {
 
 impl Belt {
     /// Creates an empty, stopped belt.
-    pub fn new(conveyor: Conveyor, layout: Layout) -> Self {
+    pub(crate) fn new(conveyor: Conveyor, layout: Layout) -> Self {
         Self { conveyor, layout, is_running: false, moved_at: 0, riders: BTreeMap::new() }
     }
 
     /// Places a pizza at the start of the belt. Returns false if the previous pizza is still in the way.
-    pub fn enter(&mut self, lane: Lane) -> bool {
+    pub(crate) fn enter(&mut self, lane: Lane) -> bool {
         let has_room = self.list_row(lane).all(|(_, rider)| rider.position >= self.conveyor.spacing_ms);
         if has_room {
             self.riders.insert(lane, Rider::default());
@@ -39,12 +39,12 @@ impl Belt {
         has_room
     }
 
-    pub fn remove(&mut self, lane: Lane) {
+    pub(crate) fn remove(&mut self, lane: Lane) {
         self.riders.remove(&lane);
     }
 
     /// Returns the lane of the pizza that a robot can pick up at the end of the row of lane `named`, if any.
-    pub fn find_at_exit(&self, named: Lane) -> Option<Lane> {
+    pub(crate) fn find_at_exit(&self, named: Lane) -> Option<Lane> {
         self.list_row(named).map(|(lane, _)| *lane).find(|lane| self.distance_to_exit(*lane) == Some(0))
     }
 
@@ -52,12 +52,12 @@ impl Belt {
         self.riders.iter().filter(move |(other, _)| self.layout.find_row(**other) == self.layout.find_row(lane))
     }
 
-    pub fn distance_to_exit(&self, lane: Lane) -> Option<Millis> {
+    pub(crate) fn distance_to_exit(&self, lane: Lane) -> Option<Millis> {
         Some(self.conveyor.travel_ms.saturating_sub(self.riders.get(&lane)?.position))
     }
 
     /// Advances to `now`. Returns the lanes whose pizzas have fallen off.
-    pub fn advance(&mut self, now: Millis) -> Vec<Lane> {
+    pub(crate) fn advance(&mut self, now: Millis) -> Vec<Lane> {
         let passed_ms = now.saturating_sub(self.moved_at);
         self.moved_at += passed_ms;
         for rider in self.riders.values_mut() {
@@ -74,7 +74,7 @@ impl Belt {
     }
 
     /// Returns the lanes whose pizzas have been stationary in the chamber for more than a third of their baking time.
-    pub fn find_burnt(&self) -> impl Iterator<Item = Lane> {
+    pub(crate) fn find_burnt(&self) -> impl Iterator<Item = Lane> {
         self.riders.iter().filter(|(_, rider)| rider.stood_ms > self.conveyor.travel_ms / 3).map(|(lane, _)| *lane)
     }
 }

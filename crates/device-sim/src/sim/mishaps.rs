@@ -89,12 +89,12 @@ pub(super) struct Sensors {
 }
 
 impl Sensors {
-    pub fn new(occupied: Vec<Lane>) -> Self {
+    pub(crate) fn new(occupied: Vec<Lane>) -> Self {
         Self { shown: occupied, pending: VecDeque::new() }
     }
 
     /// Returns the lanes that are shown as occupied, given those that really are.
-    pub fn read(&mut self, now: Millis, lag_ms: Millis, occupied: &[Lane]) -> Vec<Lane> {
+    pub(crate) fn read(&mut self, now: Millis, lag_ms: Millis, occupied: &[Lane]) -> Vec<Lane> {
         if self.pending.back().map_or(&self.shown, |(_, lanes)| lanes) != occupied {
             self.pending.push_back((now + lag_ms, occupied.to_vec()));
         }
@@ -104,7 +104,7 @@ impl Sensors {
         self.shown.clone()
     }
 
-    pub fn next_change_at(&self) -> Option<Millis> {
+    pub(crate) fn next_change_at(&self) -> Option<Millis> {
         self.pending.front().map(|(at, _)| *at)
     }
 }

@@ -22,7 +22,7 @@ pub struct Record {
 
 impl Record {
     /// Creates a record that appends the facts to a file.
-    pub fn to_file(path: &Path) -> io::Result<Self> {
+    pub(crate) fn to_file(path: &Path) -> io::Result<Self> {
         Ok(Self { file: Some(Writer::append_to(path)?), ..Self::in_memory() })
     }
 

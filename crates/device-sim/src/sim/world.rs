@@ -169,7 +169,7 @@ impl World {
     }
 
     /// Like `take_away`, but limited to a robot's reach: on a conveyor, only the pizza at the exit can be removed.
-    pub fn take_within_reach(&self, from: &Place) -> Option<Id> {
+    pub(crate) fn take_within_reach(&self, from: &Place) -> Option<Id> {
         let mut contents = self.contents();
         let from = contents.reach(from)?;
         contents.remove(&from)
@@ -209,7 +209,7 @@ impl World {
     }
 
     /// Returns the remaining travel time of the pizza in this slot of a conveyor.
-    pub fn distance_to_exit(&self, slot: &Place) -> Option<Millis> {
+    pub(crate) fn distance_to_exit(&self, slot: &Place) -> Option<Millis> {
         self.contents().belts.get(&slot.device)?.distance_to_exit(slot.lane)
     }
 

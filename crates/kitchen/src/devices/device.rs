@@ -109,7 +109,7 @@ impl Facts {
     }
 
     /// Returns the first declared action that is invalid for this kind of device, if any.
-    pub fn foreign_action(&self) -> Option<Action> {
+    pub(crate) fn foreign_action(&self) -> Option<Action> {
         self.actions.iter().map(|a| a.action).find(|a| !actions_of(self.kind).contains(a))
     }
 }
@@ -379,7 +379,7 @@ impl Device {
     }
 
     /// Returns true if the device can be given new work under this epoch.
-    pub fn may_work(&self, epoch: Epoch) -> bool {
+    pub(crate) fn may_work(&self, epoch: Epoch) -> bool {
         let trial_running = || self.lanes.values().any(|lane| !lane.busy.is_empty());
         self.is_up()
             && self.life == Life::Live
@@ -393,7 +393,7 @@ impl Device {
     }
 
     /// Returns true if the device can keep working on the pizzas it already holds. Draining and quarantine do not prevent this.
-    pub fn may_continue(&self, epoch: Epoch) -> bool {
+    pub(crate) fn may_continue(&self, epoch: Epoch) -> bool {
         matches!(self.standing, Standing::Adopted | Standing::Draining)
             && self.life == Life::Live
             && self.fence == epoch
@@ -408,7 +408,7 @@ impl Device {
 
     /// Returns true while the device is in backoff after consecutive refusals. No urgent steps are planned for it during that
     /// time. A single refusal does not count, because the cause is often transient.
-    pub fn keeps_refusing(&self) -> bool {
+    pub(crate) fn keeps_refusing(&self) -> bool {
         self.rest_until.is_some() && self.refusals > 1
     }
 

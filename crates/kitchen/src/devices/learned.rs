@@ -60,7 +60,7 @@ impl Pace {
     }
 
     /// Returns the 90th-percentile duration of a task planned to take `ms`.
-    pub fn p90_ms(&self, ms: Millis) -> Millis {
+    pub(crate) fn p90_ms(&self, ms: Millis) -> Millis {
         self.mean_ms(ms) + self.spread_ms(ms)
     }
 

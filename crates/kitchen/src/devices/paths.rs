@@ -41,7 +41,7 @@ impl Facts {
     }
 
     /// Returns true if the device handles both raw and baked pizzas.
-    pub fn is_shared_arm(&self) -> bool {
+    pub(crate) fn is_shared_arm(&self) -> bool {
         self.can(Action::Load) && self.can(Action::Unload)
     }
 
@@ -50,15 +50,15 @@ impl Facts {
         self.can(action) && self.layout.reaches(place)
     }
 
-    pub fn picks_from(&self, station: &Device) -> bool {
+    pub(crate) fn picks_from(&self, station: &Device) -> bool {
         station.facts.is_station() && self.is_shared_arm() && self.layout.reaches(&station.id)
     }
 
-    pub fn passes_to(&self, shelf: &DeviceId) -> bool {
+    pub(crate) fn passes_to(&self, shelf: &DeviceId) -> bool {
         !self.can(Action::Finish) && self.can_at(Action::Shelve, shelf)
     }
 
-    pub fn finishes_from(&self, shelf: &DeviceId) -> bool {
+    pub(crate) fn finishes_from(&self, shelf: &DeviceId) -> bool {
         self.can(Action::Finish) && self.can_at(Action::Unload, shelf)
     }
 }

@@ -13,7 +13,7 @@ use crate::{Kitchen, Millis, NewToken, Reply, Role, TokenHash, TokenId};
 /// Maximum number of stored invitations. Those that have ended are kept until the room is needed, so that their users get a clear error.
 pub const INVITATIONS_MAX: usize = 200;
 /// Maximum number of machines or people that one invitation admits.
-pub const USES_MAX: u32 = 100;
+pub(crate) const USES_MAX: u32 = 100;
 /// Maximum lifetime of an invitation, in milliseconds: 30 days.
 const LIFE_MS_MAX: Millis = 30 * 86_400_000;
 

@@ -19,11 +19,11 @@ use crate::state::table::{Table, owns_rows};
 use crate::{DeviceId, Kitchen, NodeId, Reply, TokenHash, TokenId};
 
 pub(crate) use invitations::Invitations;
-pub use invitations::{INVITATIONS_MAX, Invitation, NewInvitation, Purpose, USES_MAX};
+pub use invitations::{INVITATIONS_MAX, Invitation, NewInvitation, Purpose};
 pub(crate) use members::Members;
 pub use members::{Member, NewMember, Timers};
+pub use pairing::Pairing;
 pub(crate) use pairing::Pairings;
-pub use pairing::{PAIRINGS_MAX, Pairing};
 pub use refusal::EnrolmentRefusal;
 pub use settings::{NodeSettings, SharedSettings};
 

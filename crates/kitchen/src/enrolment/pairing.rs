@@ -11,7 +11,7 @@ use crate::state::table::{Table, owns_rows};
 use crate::{AuditContext, DeviceId, Directive, Kitchen, Reply, Standing, TokenHash, devices};
 
 /// Maximum number of paired devices. Every node writes all of them to its broker's password file.
-pub const PAIRINGS_MAX: usize = 1_000;
+pub(crate) const PAIRINGS_MAX: usize = 1_000;
 
 /// Names that have another meaning in topics or in the brokers' access rules.
 const RESERVED: [&str; 3] = ["all", "ctl", "controller"];

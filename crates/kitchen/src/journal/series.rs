@@ -61,7 +61,13 @@ pub(super) struct Extent {
 
 impl Extent {
     /// Returns the new row, and the deletion of the oldest one if the series is full.
-    pub fn append(&mut self, series: Series, position: Position, value: Vec<u8>, archive: &dyn Archive) -> Vec<Row> {
+    pub(crate) fn append(
+        &mut self,
+        series: Series,
+        position: Position,
+        value: Vec<u8>,
+        archive: &dyn Archive,
+    ) -> Vec<Row> {
         let mut rows = vec![Row { key: series.key(position), value: Some(value) }];
         if self.rows < ROWS_MAX {
             self.rows += 1;
@@ -77,7 +83,7 @@ impl Extent {
     }
 
     /// Returns the wall-clock time from which no row has been deleted.
-    pub fn find_kept_wall(&self) -> u64 {
+    pub(crate) fn find_kept_wall(&self) -> u64 {
         if self.deleted_upto == Position::default() { 0 } else { self.deleted_upto.0.saturating_add(1) }
     }
 

@@ -56,7 +56,7 @@ impl Recipe {
     }
 
     /// Returns the ingredient amounts for one portion of each option, followed by those of the sizes and of the plain pizza.
-    pub fn list_portions(&self) -> impl Iterator<Item = &Amounts> {
+    pub(crate) fn list_portions(&self) -> impl Iterator<Item = &Amounts> {
         let sizes = self.sizes.values().map(|size| &size.uses);
         self.options.values().map(|option| &option.uses).chain(sizes).chain([&self.uses])
     }

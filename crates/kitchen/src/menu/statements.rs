@@ -50,7 +50,7 @@ impl Recipe {
     }
 
     /// Returns the statement for an item. Omitting a topping never removes an allergen, because traces may remain.
-    pub fn state_item_allergens(&self, item: &Item) -> Statement {
+    pub(crate) fn state_item_allergens(&self, item: &Item) -> Statement {
         let mut statement = self.state_allergens();
         let added = item.options.iter().filter(|choice| choice.is_added());
         added.filter_map(|choice| self.state_option_allergens(&choice.id)).for_each(|own| statement.merge(&own));

@@ -15,8 +15,9 @@ pub mod pizza;
 pub use archive::{guests, status_index};
 pub(crate) use cooking::standstill;
 pub use cooking::{outage, stranded};
-pub use counter::{printing, reopening, sides};
-pub use intake::{changes, editing, numbering};
+pub use counter::{printing, sides};
+pub(crate) use intake::editing;
+pub use intake::{changes, numbering};
 
 // Entry points for other folders.
 pub(crate) use archive::retention::apply_retention_limits;

@@ -148,7 +148,7 @@ pub fn is_name(name: &str) -> bool {
 }
 
 /// Returns true if `name` can be given to a person or a screen in an invitation. Unlike `is_name`, it allows spaces and punctuation.
-pub fn is_display_name(name: &str) -> bool {
+pub(crate) fn is_display_name(name: &str) -> bool {
     let is_plain = name == name.trim() && !name.contains(|c| c == ':' || crate::text::is_control(c));
     is_plain && (1..=NAME_LENGTH_MAX).contains(&name.chars().count())
 }

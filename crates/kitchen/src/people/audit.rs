@@ -41,7 +41,7 @@ pub struct AuditContext {
 
 impl AuditContext {
     /// Returns the token name, which is the verified part of `actor`. Returns None if the API requires no token.
-    pub fn token_name(&self) -> Option<&str> {
+    pub(crate) fn token_name(&self) -> Option<&str> {
         self.role.and(self.actor.split(':').next())
     }
 

@@ -8,7 +8,7 @@ use crate::{DeviceId, Incident, Kitchen, Question, Refusal, Reply};
 
 impl Incident {
     /// Returns the station that a person has been told to reach into. That is none while the incident waits for its claim.
-    pub fn find_attended_station(&self) -> Option<&DeviceId> {
+    pub(crate) fn find_attended_station(&self) -> Option<&DeviceId> {
         self.question.find_station().filter(|_| !self.awaits_claim)
     }
 

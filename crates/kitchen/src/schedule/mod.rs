@@ -73,7 +73,7 @@ const REPLAN_MS_MIN: Millis = 50;
 pub type QueueKey = (i16, i64, PizzaId);
 
 /// Returns the position of a pizza in the queue. It does not change while the pizza is waiting.
-pub fn queue_key(pizza: &Pizza) -> QueueKey {
+pub(crate) fn queue_key(pizza: &Pizza) -> QueueKey {
     (-i16::from(pizza.priority), pizza.promised_at as i64 - pizza.work_ms as i64, pizza.id)
 }
 

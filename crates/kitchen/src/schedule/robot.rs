@@ -35,34 +35,34 @@ pub(crate) fn margin(spread_ms: Millis) -> Millis {
 
 impl<'k> Robot<'k> {
     /// Returns how long this robot needs to unload a pizza, wait for the verdict and finish the pizza.
-    pub fn exit_ms(&self, recipe: &Recipe) -> Millis {
+    pub(crate) fn exit_ms(&self, recipe: &Recipe) -> Millis {
         self.exit(recipe).0
     }
 
     /// Returns two durations: the time that this robot is expected to need to unload and finish a pizza, and the extra time that it might
     /// need.
-    pub fn exit(&self, recipe: &Recipe) -> (Millis, Millis) {
+    pub(crate) fn exit(&self, recipe: &Recipe) -> (Millis, Millis) {
         let verdict_ms = if recipe.gates.bake == Gate::None { 0 } else { VERDICT_MS };
         let finish = self.find_finishing_pace(recipe);
         let span = self.unload_ms(recipe) + verdict_ms + finish.mean_ms(recipe.finish_ms);
         (span, finish.spread_ms(recipe.finish_ms))
     }
 
-    pub fn find_finishing_pace(&self, recipe: &Recipe) -> Pace {
+    pub(crate) fn find_finishing_pace(&self, recipe: &Recipe) -> Pace {
         self.finish.map_or(Pace::default(), |learned| learned.pace(&recipe.id))
     }
 
-    pub fn unload_ms(&self, recipe: &Recipe) -> Millis {
+    pub(crate) fn unload_ms(&self, recipe: &Recipe) -> Millis {
         self.unload.mean_ms(recipe.transfer_ms).max(self.declared_unload_ms)
     }
 
     /// Returns the earliest time, at or after `from`, at which the robot can start work that lasts `span` milliseconds. The robot must also
     /// be free for the preceding `before` milliseconds.
-    pub fn gap(&self, from: Millis, before: Millis, span: Millis) -> Millis {
+    pub(crate) fn gap(&self, from: Millis, before: Millis, span: Millis) -> Millis {
         first_gap(&self.spans, from.saturating_sub(before), before + span) + before
     }
 
-    pub fn reserve(&mut self, span: Span) {
+    pub(crate) fn reserve(&mut self, span: Span) {
         let at = self.spans.partition_point(|s| *s <= span);
         self.spans.insert(at, span);
     }

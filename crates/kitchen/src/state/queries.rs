@@ -2,7 +2,7 @@
 
 use crate::dish::Amounts;
 use crate::ids::IngredientId;
-use crate::menu::{Outlook, SoldOutCause, Unavailable};
+use crate::menu::{Outlook,   Unavailable};
 use crate::schedule::explain::Explanation;
 use crate::schedule::forecast::Quote;
 use crate::schedule::limit::{Belt, Line, SteadyRate, Workload};
@@ -100,17 +100,6 @@ impl Kitchen {
     /// Returns true if an oven's new temperature must be recorded, because it affects what the oven may bake or has moved far.
     pub fn is_temperature_news(&self, recorded_c: i32, new_c: i32) -> bool {
         devices::is_temperature_news(self, recorded_c, new_c)
-    }
-
-    /// Returns the reason why an item is sold out. If several sold-out marks apply, uses the one that expires last.
-    pub fn find_sold_out_cause(
-        &self,
-        recipe: &Recipe,
-        item: &Item,
-        reserved: &Amounts,
-        due_in_ms: Millis,
-    ) -> Option<SoldOutCause> {
-        menu::find_sold_out_cause(self, recipe, item, reserved, due_in_ms)
     }
 
     /// Returns how many more pizzas can be ordered, and which ingredient limits that number. Returns None if there is no limit.

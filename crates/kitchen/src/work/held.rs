@@ -7,7 +7,7 @@ use super::attempt::{Attempt, HeldTime, Outcome};
 use crate::{Kitchen, Millis, devices};
 
 /// Failure code for a timeout that was caused by a hold. It is recorded instead of the `WATCHDOG` code that the device reported.
-pub const HELD_TOO_LONG: &str = "HELD_TOO_LONG";
+pub(crate) const HELD_TOO_LONG: &str = "HELD_TOO_LONG";
 
 /// For each device on hold, marks its attempts as interrupted. The mark is needed because a watchdog may expire shortly after the hold
 /// has ended.

@@ -63,7 +63,7 @@ use crate::state::table::{Table, owns_rows};
 use crate::{DeviceId, InstructionId, PizzaId};
 
 pub use danger::UnattendedOven;
-pub use held::HELD_TOO_LONG;
+pub(crate) use held::HELD_TOO_LONG;
 pub use stopped::homing::HomeFact;
 
 use attempt::Attempt;

@@ -18,11 +18,11 @@ use crate::values::{parse_amounts, parse_duration, parse_number};
 
 impl Plain {
     /// Returns the name of the field that contains the value.
-    pub fn top_field(&self) -> &'static str {
+    pub(crate) fn top_field(&self) -> &'static str {
         self.field.split('.').next().unwrap_or_default()
     }
 
-    pub fn applies_to(&self, kind: Kind) -> bool {
+    pub(crate) fn applies_to(&self, kind: Kind) -> bool {
         match kind {
             Kind::Pizza | Kind::Side => !matches!(self.form, Form::Percent | Form::Portions),
             Kind::Choice(Shared::Sizes) => {
@@ -43,7 +43,7 @@ impl Plain {
     }
 
     /// Returns the cell for an entry.
-    pub fn format(&self, entry: &Fields) -> String {
+    pub(crate) fn format(&self, entry: &Fields) -> String {
         let inner = self.field.split_once('.').map(|(_, inner)| inner);
         let Some(value) = entry.get(self.top_field()).map(|value| inner.map_or(value, |inner| &value[inner])) else {
             return String::new();
@@ -61,7 +61,7 @@ impl Plain {
     }
 
     /// Writes a cell into an entry. A cell that is as the entry exports it changes nothing, even if it could not be read exactly.
-    pub fn apply(&self, entry: &mut Fields, kind: Kind, heading: &Heading, text: &str) -> Result<(), Message> {
+    pub(crate) fn apply(&self, entry: &mut Fields, kind: Kind, heading: &Heading, text: &str) -> Result<(), Message> {
         let is_blank = text.is_empty() || (is_none(text) && !matches!(self.form, Form::Gate | Form::Text));
         if !self.applies_to(kind) {
             return if is_blank || text == "0" { Ok(()) } else { Err(Message::new("import.not_for_kind")) };

@@ -94,7 +94,7 @@ const TOPPING_NAMES: &str = "extra|extras|add ons|addons|extra zutaten|extrazuta
 
 impl Kind {
     /// Returns true if a text says nothing besides a kind.
-    pub fn is_named(text: &str) -> bool {
+    pub(crate) fn is_named(text: &str) -> bool {
         is_one_of(text, TOPPING_NAMES)
             || text.split(' ').all(|word| {
                 word.chars().all(char::is_alphabetic) && !fold(word).contains(' ') && Self::guess(word).is_some()
@@ -102,7 +102,7 @@ impl Kind {
     }
 
     /// Returns the kind that a word such as `drinks` suggests.
-    pub fn guess(text: &str) -> Option<Self> {
+    pub(crate) fn guess(text: &str) -> Option<Self> {
         if is_one_of(text, TOPPING_NAMES) {
             return Some(Self::Choice(Shared::Options));
         }
@@ -122,11 +122,11 @@ impl Kind {
 
 impl Column {
     /// Returns true for a list of allergens, and for a mark. A table may have any number of both.
-    pub fn is_about_allergens(&self) -> bool {
+    pub(crate) fn is_about_allergens(&self) -> bool {
         matches!(self, Self::Allergens { .. } | Self::Mark(_))
     }
 
-    pub fn is_price(&self) -> bool {
+    pub(crate) fn is_price(&self) -> bool {
         matches!(self, Self::Price | Self::PriceOf(_))
     }
 }

@@ -77,11 +77,11 @@ pub(super) struct Budget {
 }
 
 impl Cell {
-    pub fn of(content: Result<Shown, Unread>) -> Self {
+    pub(crate) fn of(content: Result<Shown, Unread>) -> Self {
         Self { content, joins_left: false, joins_above: false }
     }
 
-    pub fn of_text(text: &str) -> Self {
+    pub(crate) fn of_text(text: &str) -> Self {
         let word = text.trim();
         let is_numbered =
             word.strip_prefix("Err:").or(word.strip_prefix("Fehler:")).is_some_and(|n| n.parse::<u16>().is_ok());
@@ -93,7 +93,7 @@ impl Cell {
     }
 
     /// Returns the text, or the error in its place.
-    pub fn show(&self) -> &str {
+    pub(crate) fn show(&self) -> &str {
         match &self.content {
             Ok(Shown { text, .. }) | Err(Unread::Error(text)) => text,
             Err(Unread::NoResult) => "=…",
@@ -101,13 +101,13 @@ impl Cell {
     }
 
     /// Returns None if the cell is unread.
-    pub fn text(&self) -> Option<&str> {
+    pub(crate) fn text(&self) -> Option<&str> {
         self.content.as_ref().ok().map(|shown| shown.text.as_str())
     }
 }
 
 impl Unread {
-    pub fn describe(&self, row: usize, column: usize) -> Message {
+    pub(crate) fn describe(&self, row: usize, column: usize) -> Message {
         let message = match self {
             Self::NoResult => Message::new("import.no_result"),
             Self::Error(text) => Message::new("import.error_cell").with("text", format!("{text:.40}")),
@@ -118,7 +118,7 @@ impl Unread {
 
 impl Budget {
     /// Counts work that adds no cell.
-    pub fn spend(&mut self, cells: usize) -> Result<(), Box<MenuFinding>> {
+    pub(crate) fn spend(&mut self, cells: usize) -> Result<(), Box<MenuFinding>> {
         self.cells += cells;
         if self.rows > ROWS_MAX || self.cells > CELLS_MAX || self.bytes > UNPACKED_BYTES_MAX {
             return Err(Box::new(
@@ -130,7 +130,7 @@ impl Budget {
 }
 
 impl Sheet {
-    pub fn add_cell(
+    pub(crate) fn add_cell(
         &mut self,
         budget: &mut Budget,
         (row, column): (usize, usize),
@@ -156,7 +156,7 @@ impl Sheet {
     }
 
     /// Gives the content of a merged range to each of its cells. Rows that are otherwise empty stay so.
-    pub fn merge(
+    pub(crate) fn merge(
         &mut self,
         budget: &mut Budget,
         (top, left): (usize, usize),

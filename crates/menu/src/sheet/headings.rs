@@ -76,7 +76,7 @@ impl Assignments {
     /// The meaning of a column that is not read.
     const IGNORE: &str = "ignore";
 
-    pub fn parse(query: &ReadingQuery) -> Result<Self, Message> {
+    pub(crate) fn parse(query: &ReadingQuery) -> Result<Self, Message> {
         let json = query.columns.as_deref().filter(|json| !json.is_empty()).unwrap_or("{}");
         let all: BTreeMap<String, String> =
             serde_json::from_str(json).map_err(|_| Message::new("import.bad_columns"))?;
@@ -97,12 +97,12 @@ impl Assignments {
         }
     }
 
-    pub fn list_headings(&self) -> impl Iterator<Item = &String> {
+    pub(crate) fn list_headings(&self) -> impl Iterator<Item = &String> {
         self.meanings.keys()
     }
 
     /// Returns true if the names are in a column that goes by its letters, such as `(A)`.
-    pub fn has_unheaded_names(&self) -> bool {
+    pub(crate) fn has_unheaded_names(&self) -> bool {
         self.meanings.iter().any(|(heading, meaning)| {
             heading.starts_with('(') && heading.len() <= 4 && Heading::recognise(meaning).column == Some(Column::Name)
         })
@@ -110,7 +110,7 @@ impl Assignments {
 }
 
 impl Heading {
-    pub fn read(text: &str, assigned: &Assignments) -> Self {
+    pub(crate) fn read(text: &str, assigned: &Assignments) -> Self {
         let own = Self::recognise(text);
         let Some(meaning) = assigned.meanings.get(&own.text.to_lowercase()) else { return own };
         let meant = Self::recognise(meaning);
@@ -144,12 +144,12 @@ impl Heading {
     }
 
     /// Returns the text without its currency, as in `Prezzo (€)`.
-    pub fn strip_units(&self) -> String {
+    pub(crate) fn strip_units(&self) -> String {
         take_currency(&self.text).0.replace("( )", "").replace("()", "").trim().to_owned()
     }
 
     /// Returns the size that the heading was taken for, if no word in it is a usual size.
-    pub fn find_doubtful_size(&self) -> Option<&str> {
+    pub(crate) fn find_doubtful_size(&self) -> Option<&str> {
         let Some(Column::PriceOf(size)) = &self.column else { return None };
         let is_plain = has_word(size, SIZE_WORDS) || size.contains(|c: char| c.is_ascii_digit());
         (!is_plain && !self.is_assigned && !self.text.starts_with("Price: ")).then_some(size)

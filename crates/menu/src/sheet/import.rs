@@ -144,7 +144,7 @@ impl Import {
     }
 
     /// Takes a step, and records its error.
-    pub fn attempt(&mut self, step: impl FnOnce(&mut Self) -> Checked) {
+    pub(crate) fn attempt(&mut self, step: impl FnOnce(&mut Self) -> Checked) {
         if self.findings.errors.len() < FINDINGS_MAX
             && let Err(error) = step(self)
         {
@@ -153,17 +153,17 @@ impl Import {
     }
 
     /// Records an error in one cell, so that the row's other cells are checked too.
-    pub fn note(&mut self, record: &Record, column: &Column, result: Result<(), Message>) {
+    pub(crate) fn note(&mut self, record: &Record, column: &Column, result: Result<(), Message>) {
         self.attempt(|_| result.map_err(|message| record.blame(column, message).into()));
     }
 
     /// Records a guess or a likely mistake. Equal ones are reported once, with the names of their rows.
-    pub fn doubt(&mut self, message: Message, name: &str) {
+    pub(crate) fn doubt(&mut self, message: Message, name: &str) {
         self.doubts.push((message, format!("{name:.100}")));
     }
 
     /// Says why a new entry was taken for a side, a size or a topping, unless its row states its kind.
-    pub fn explain_kind(&mut self, record: &Record, kind: Kind) {
+    pub(crate) fn explain_kind(&mut self, record: &Record, kind: Kind) {
         let (name, is_stated) =
             (record.read_text(&Column::Name), Kind::guess(&record.read_text(&Column::Kind)).is_some());
         let Some((_, reason)) = record.guess_kind().filter(|_| !is_stated) else { return };
@@ -207,7 +207,7 @@ impl Import {
     }
 
     /// Writes the row's name, and each cell that stands for one field, into an entry.
-    pub fn apply_cells(&mut self, record: &Record, kind: Kind, entry: &mut Fields) {
+    pub(crate) fn apply_cells(&mut self, record: &Record, kind: Kind, entry: &mut Fields) {
         let (name, max) = (record.read_text(&Column::Name), if matches!(kind, Kind::Choice(_)) { 100 } else { 200 });
         if entry
             .get("title")

@@ -35,11 +35,11 @@ pub(super) struct Ledger {
 }
 
 impl Ledger {
-    pub fn claim(&mut self, table: &Table, row: usize, column: usize) {
+    pub(crate) fn claim(&mut self, table: &Table, row: usize, column: usize) {
         self.claimed.insert((table.sheet_number, row, column));
     }
 
-    pub fn claim_headings(&mut self, table: &Table) {
+    pub(crate) fn claim_headings(&mut self, table: &Table) {
         let is_understood = |heading: &Heading| match &heading.column {
             _ if heading.role.is_some() => true,
             None => false,
@@ -56,13 +56,13 @@ impl Ledger {
     }
 
     /// Claims the cells of a row that is imported.
-    pub fn claim_record(&mut self, record: &Record) {
+    pub(crate) fn claim_record(&mut self, record: &Record) {
         let is_choice = record.find_choice_kind().is_some();
         self.claim_cells(record, |column, text| is_used(record, is_choice, column, text));
     }
 
     /// Claims a row that is unused, a total or no longer sold. No reader checks its cells, so only short ones count.
-    pub fn claim_skipped(&mut self, record: &Record) {
+    pub(crate) fn claim_skipped(&mut self, record: &Record) {
         self.claim_cells(record, |column, text| {
             let is_value =
                 Mark::read(text).is_some() || parse_number(text).is_some() || (column.is_price() && is_amount(text));
@@ -85,7 +85,7 @@ impl Ledger {
     }
 
     /// Quotes everything in the file that has not been claimed. Titles and footnotes come first, so that no limit drops them.
-    pub fn quote_rest(&mut self, sheets: &[Sheet], records: &[Record]) {
+    pub(crate) fn quote_rest(&mut self, sheets: &[Sheet], records: &[Record]) {
         let records: BTreeMap<_, _> =
             records.iter().map(|record| ((record.table.sheet_number, record.row), record)).collect();
         let mut in_records = Vec::new();
@@ -114,12 +114,12 @@ impl Ledger {
     }
 
     /// Quotes a text that belongs to no dish, and so may apply to all.
-    pub fn quote(&mut self, sheet: &Option<String>, row: Option<usize>, text: &str) {
+    pub(crate) fn quote(&mut self, sheet: &Option<String>, row: Option<usize>, text: &str) {
         self.doubts_all = true;
         self.add(sheet, row, text);
     }
 
-    pub fn quote_cell(&mut self, record: &Record, at: usize, text: &str) {
+    pub(crate) fn quote_cell(&mut self, record: &Record, at: usize, text: &str) {
         if let Some(unread) = self.add(&record.table.sheet, Some(record.row), text) {
             unread.column = record.table.headings.get(&at).map(|heading| heading.text.clone());
             unread.name = Some(shorten(&record.read_text(&Column::Name), 100));
@@ -140,7 +140,7 @@ impl Ledger {
     }
 
     /// Moves the unread texts into `reading`. Returns a warning for each row outside the table, and for each column.
-    pub fn report(self, reading: &mut Reading) -> Vec<MenuFinding> {
+    pub(crate) fn report(self, reading: &mut Reading) -> Vec<MenuFinding> {
         let mut groups = BTreeMap::<_, Vec<&UnreadText>>::new();
         for unread in &self.unread {
             groups

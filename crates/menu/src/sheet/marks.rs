@@ -37,7 +37,7 @@ pub(super) struct Convention {
 }
 
 impl Mark {
-    pub fn read(text: &str) -> Option<Self> {
+    pub(crate) fn read(text: &str) -> Option<Self> {
         Some(match text.replace(EMOJI_SELECTOR, "").to_lowercase().as_str() {
             tick if tick.chars().count() == 1 && tick.starts_with(TICKS) => Self::Tick,
             "yes" | "y" | "true" | "1" | "ja" | "j" | "wahr" | "contains" | "enthält" | "enthalten" | "●" | "•"
@@ -62,13 +62,13 @@ impl Mark {
     }
 
     /// Returns true for a mark that says yes where nothing else is known.
-    pub fn is_yes(self) -> bool {
+    pub(crate) fn is_yes(self) -> bool {
         matches!(self, Self::Tick | Self::Yes | Self::Letter)
     }
 }
 
 impl Convention {
-    pub fn note(&mut self, column: usize, text: &str) {
+    pub(crate) fn note(&mut self, column: usize, text: &str) {
         match Mark::read(text) {
             Some(Mark::Tick) => self.has_tick = true,
             Some(Mark::Yes) => self.has_yes = true,
@@ -78,12 +78,12 @@ impl Convention {
         }
     }
 
-    pub fn expects_answer(&self, column: usize) -> bool {
+    pub(crate) fn expects_answer(&self, column: usize) -> bool {
         self.denying.contains(&column)
     }
 
     /// Like `read`, for a table whose marks mean "free from". The cell may be empty. Words such as "contains" keep their meaning.
-    pub fn read_reversed(&self, heading: &Declared, text: &str) -> Result<Option<Statement>, Message> {
+    pub(crate) fn read_reversed(&self, heading: &Declared, text: &str) -> Result<Option<Statement>, Message> {
         match Mark::read(text) {
             None if text.is_empty() => Ok(Some(heading.statement.clone())),
             Some(Mark::Traces) | None => self.read(heading, text),
@@ -93,7 +93,7 @@ impl Convention {
     }
 
     /// Returns the allergens that a filled cell declares, or None if it says no. `heading` has the allergens of its column.
-    pub fn read(&self, heading: &Declared, text: &str) -> Result<Option<Statement>, Message> {
+    pub(crate) fn read(&self, heading: &Declared, text: &str) -> Result<Option<Statement>, Message> {
         let refuse = |key| Message::new(key).with("text", format!("{text:.40}"));
         match Mark::read(text) {
             Some(Mark::Letter) if self.has_tick => Err(refuse("import.unclear_letter")),

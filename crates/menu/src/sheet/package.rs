@@ -27,7 +27,7 @@ pub(super) struct Package<'a> {
 }
 
 impl<'a> Package<'a> {
-    pub fn open(bytes: &'a [u8]) -> Option<Self> {
+    pub(crate) fn open(bytes: &'a [u8]) -> Option<Self> {
         let archive = ZipArchive::new(Cursor::new(bytes)).ok()?;
         let mut package = Self { archive, paths: BTreeMap::new(), is_calculated_on_load: false };
         let workbook =
@@ -46,7 +46,7 @@ impl<'a> Package<'a> {
     }
 
     /// Returns the hidden rows, which count from 1, and the hidden columns, which count from 0.
-    pub fn list_hidden(&mut self, sheet: &str) -> Option<(BTreeSet<usize>, BTreeSet<usize>)> {
+    pub(crate) fn list_hidden(&mut self, sheet: &str) -> Option<(BTreeSet<usize>, BTreeSet<usize>)> {
         let (mut rows, mut columns, mut row) = (BTreeSet::new(), BTreeSet::new(), 0_usize);
         let number = |element: &BytesStart<'_>, name| read(element, name)?.parse::<usize>().ok();
         let is_hidden = |element: &BytesStart<'_>, size| {
@@ -67,7 +67,7 @@ impl<'a> Package<'a> {
     }
 
     /// Returns the texts of a sheet that are in no cell, each with its row if it has one. A picture or a shape goes by its name.
-    pub fn list_remarks(&mut self, sheet: &str) -> Option<Vec<(Option<usize>, String)>> {
+    pub(crate) fn list_remarks(&mut self, sheet: &str) -> Option<Vec<(Option<usize>, String)>> {
         let path = self.paths.get(sheet)?.clone();
         let (folder, file) = path.split_at(path.rfind('/').map_or(0, |at| at + 1));
         let targets = self.list_targets(folder, file).unwrap_or_default();

@@ -15,7 +15,7 @@ const WHOLE_UNITS: &str = "JPY";
 
 impl Import {
     /// Returns the currency of a row's prices. `entry` is the dish as it was.
-    pub fn find_currency(&self, record: &Record, entry: &Fields) -> Result<String, Message> {
+    pub(crate) fn find_currency(&self, record: &Record, entry: &Fields) -> Result<String, Message> {
         let own = entry.get("price").and_then(|price| price["currency"].as_str()).map(str::to_owned);
         let currency =
             find_named_currency(record).or(self.asked_currency.clone()).or(own).or(self.usual_currency.clone());
@@ -25,7 +25,12 @@ impl Import {
     }
 
     /// Returns the amount in a column, or None if its cell is empty.
-    pub fn read_money(&mut self, record: &Record, column: &Column, entry: &Fields) -> Result<Option<i64>, Message> {
+    pub(crate) fn read_money(
+        &mut self,
+        record: &Record,
+        column: &Column,
+        entry: &Fields,
+    ) -> Result<Option<i64>, Message> {
         let is_empty = |text: &str| is_none(text) && !is_not_available(text);
         let Some((shown, heading)) = record.find_shown(column).filter(|(shown, _)| !is_empty(&shown.text)) else {
             return Ok(None);

@@ -41,7 +41,7 @@ pub(super) struct Vocabulary<'a> {
 
 impl Table {
     /// Reads the headings in a row. `titles` are the rows directly above it.
-    pub fn read(sheet: &Sheet, row: usize, titles: &[&Row], words: &Vocabulary<'_>) -> Self {
+    pub(crate) fn read(sheet: &Sheet, row: usize, titles: &[&Row], words: &Vocabulary<'_>) -> Self {
         let none = Row::new();
         let cells = sheet.rows.get(&row).unwrap_or(&none);
         let (list, kind) = read_headings(list_texts(cells), words.assigned)
@@ -89,12 +89,12 @@ impl Table {
         }
     }
 
-    pub fn find_column(&self, column: &Column) -> Option<usize> {
+    pub(crate) fn find_column(&self, column: &Column) -> Option<usize> {
         self.headings.iter().find(|(_, heading)| heading.column.as_ref() == Some(column)).map(|(at, _)| *at)
     }
 
     /// Returns true if a row repeats the headings, continues them, or begins another table.
-    pub fn is_followed_by(&self, cells: &Row, assigned: &Assignments) -> bool {
+    pub(crate) fn is_followed_by(&self, cells: &Row, assigned: &Assignments) -> bool {
         let headed = self.headings.values().filter(|heading| !heading.is_unheaded).map(|heading| heading.text.as_str());
         let name = self.find_column(&Column::Name).map(|at| (&self.headings[&at], cells.get(&at)));
         let continues = name.is_some_and(|(heading, cell)| {
@@ -113,7 +113,7 @@ impl Table {
     }
 
     /// Returns the table as its rows must be read. Reports each column that is repeated, hidden or ignored.
-    pub fn review(
+    pub(crate) fn review(
         &self,
         records: &[Record],
         defines_toppings: bool,

@@ -100,7 +100,7 @@ impl Till {
 
 impl Role {
     /// Returns true if a cell has only what the till writes there.
-    pub fn explains(self, text: &str) -> bool {
+    pub(crate) fn explains(self, text: &str) -> bool {
         let is_label = |text: &str| is_plain_label(text) && list_named_allergens(text).is_empty();
         match self {
             Self::Code | Self::Modifiers | Self::Price | Self::LocalPrice | Self::LocalOffer => {
@@ -117,7 +117,7 @@ impl Role {
 
 impl Table {
     /// Gives the columns their meanings if a till has exported the table. An assigned column keeps its own.
-    pub fn recognise_till(&mut self, sheet: &Sheet, location: Option<&str>) {
+    pub(crate) fn recognise_till(&mut self, sheet: &Sheet, location: Option<&str>) {
         let has = |wanted: &&str| self.headings.values().any(|heading| heading.text.eq_ignore_ascii_case(wanted));
         let Some(till) = TILLS.iter().find(|till| till.signature.iter().all(has)) else { return };
         let mut catalogue = Catalogue::default();
@@ -157,7 +157,7 @@ impl Table {
     }
 
     /// Returns the warnings about an export, or the reason why it can't be read.
-    pub fn check_till(&self) -> Result<Vec<Message>, Message> {
+    pub(crate) fn check_till(&self) -> Result<Vec<Message>, Message> {
         let Some(catalogue) = &self.till else { return Ok(Vec::new()) };
         let name =
             |key| Message::new(key).with("names", Vec::from_iter(catalogue.locations.keys().cloned()).join(", "));
@@ -169,7 +169,7 @@ impl Table {
     }
 
     /// Rewrites a till's row so that it has one price, one category and one size.
-    pub fn tidy_row(&self, cells: &mut BTreeMap<usize, Shown>) {
+    pub(crate) fn tidy_row(&self, cells: &mut BTreeMap<usize, Shown>) {
         let Some(catalogue) = &self.till else { return };
         if let Some(at) = self.find_column(&Column::Price) {
             let local = catalogue.local_price.and_then(|local| cells.get(&local)).cloned();

@@ -46,7 +46,7 @@ static TERMS: LazyLock<HashMap<&str, Term>> = LazyLock::new(|| {
 });
 
 impl Term {
-    pub fn find(written: &str) -> Option<Self> {
+    pub(crate) fn find(written: &str) -> Option<Self> {
         let words = fold(written);
         let stem = ENDINGS.iter().find_map(|ending| words.strip_suffix(ending)).filter(|stem| !stem.is_empty());
         let stem = stem.unwrap_or(&words).replace("ae", "a").replace("oe", "o").replace("ue", "u");
@@ -66,7 +66,7 @@ impl Term {
     }
 
     /// Replaces an unknown word such as "Walnusspizza" by the longest name with which it starts. This may only raise a doubt.
-    pub fn open_compound(self) -> Self {
+    pub(crate) fn open_compound(self) -> Self {
         let Self::Unknown(word) = &self else { return self };
         let word = fold(word);
         let mut starts = (STEM_CHARS_MIN..word.len().min(20)).rev().filter_map(|end| TERMS.get(word.get(..end)?));
@@ -74,7 +74,7 @@ impl Term {
     }
 
     /// Returns the tags that the term names.
-    pub fn list_tags(&self) -> Vec<&str> {
+    pub(crate) fn list_tags(&self) -> Vec<&str> {
         match self {
             Self::Allergen(tag) => vec![tag],
             Self::Part(tags, _) => tags.split(' ').collect(),
@@ -83,15 +83,15 @@ impl Term {
         }
     }
 
-    pub fn is_name(&self) -> bool {
+    pub(crate) fn is_name(&self) -> bool {
         !self.list_tags().is_empty()
     }
 
-    pub fn is_doubt(&self) -> bool {
+    pub(crate) fn is_doubt(&self) -> bool {
         matches!(self, Self::May | Self::Traces)
     }
 
-    pub fn is_joining(&self) -> bool {
+    pub(crate) fn is_joining(&self) -> bool {
         self.is_doubt() || matches!(self, Self::Contains | Self::Filler)
     }
 }

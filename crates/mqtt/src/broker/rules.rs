@@ -7,7 +7,7 @@
 
 /// A parsed ACL file.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct Rules {
+pub(crate) struct Rules {
     rules: Vec<Rule>,
 }
 
@@ -22,7 +22,7 @@ struct Rule {
 
 impl Rules {
     /// Parses a rules file. Error messages start with the line number.
-    pub fn parse(text: &str) -> Result<Self, String> {
+    pub(crate) fn parse(text: &str) -> Result<Self, String> {
         let mut rules = Vec::new();
         let mut user = None;
         for (n, line) in text.lines().enumerate().map(|(n, line)| (n + 1, line.trim())) {
@@ -49,18 +49,18 @@ impl Rules {
     }
 
     /// Returns true if this user is allowed to publish to this topic.
-    pub fn may_write(&self, user: &str, topic: &str) -> bool {
+    pub(crate) fn may_write(&self, user: &str, topic: &str) -> bool {
         self.of(user).any(|rule| rule.writes && covers(&rule.topic_of(user), topic))
     }
 
     /// Returns true if the user may subscribe to `filter`. This requires read access to every topic that the filter matches. The broker
     /// checks this when a client subscribes, not for each message.
-    pub fn may_read(&self, user: &str, filter: &str) -> bool {
+    pub(crate) fn may_read(&self, user: &str, filter: &str) -> bool {
         self.of(user).any(|rule| rule.reads && covers(&rule.topic_of(user), filter))
     }
 
     /// Returns true if `other` has different rules for this user.
-    pub fn differ_for(&self, user: &str, other: &Self) -> bool {
+    pub(crate) fn differ_for(&self, user: &str, other: &Self) -> bool {
         self.of(user).ne(other.of(user))
     }
 

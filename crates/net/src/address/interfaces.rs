@@ -21,7 +21,7 @@ pub(super) struct Interface {
 
 impl Interface {
     /// Returns true if `other` is in this interface's network.
-    pub fn has_neighbour(&self, other: IpAddr) -> bool {
+    pub(crate) fn has_neighbour(&self, other: IpAddr) -> bool {
         let (IpAddr::V4(own), IpAddr::V4(other)) = (self.ip, other) else { return false };
         (own.to_bits() ^ other.to_bits()).leading_zeros() >= u32::from(self.prefix_bits)
     }

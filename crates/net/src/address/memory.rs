@@ -24,7 +24,12 @@ pub(super) struct Memory {
 
 impl Memory {
     /// Returns the memory of a server that listens on `running`.
-    pub fn update(old: Option<&Self>, configured: IpAddr, running: Interface, is_own: impl Fn(IpAddr) -> bool) -> Self {
+    pub(crate) fn update(
+        old: Option<&Self>,
+        configured: IpAddr,
+        running: Interface,
+        is_own: impl Fn(IpAddr) -> bool,
+    ) -> Self {
         let find_lost = |left: IpAddr| (left != running.ip && !is_own(left)).then_some(left);
         let lost = match old {
             Some(old) if old.last.ip == running.ip => old.lost,
@@ -35,7 +40,11 @@ impl Memory {
     }
 
     /// Returns a remembered address, or else a new one on the same interface, or else a new one in the same network.
-    pub fn choose_address(&self, interfaces: &[Interface], is_own: impl Fn(IpAddr) -> bool) -> Result<IpAddr, Error> {
+    pub(crate) fn choose_address(
+        &self,
+        interfaces: &[Interface],
+        is_own: impl Fn(IpAddr) -> bool,
+    ) -> Result<IpAddr, Error> {
         if let Some(known) = self.lost.into_iter().chain([self.last.ip]).find(|ip| is_own(*ip)) {
             return Ok(known);
         }
@@ -46,7 +55,7 @@ impl Memory {
     }
 
     /// Returns None if the file is missing or damaged, or was written for another configured address.
-    pub fn read(keys: &Path, configured: IpAddr) -> Option<Self> {
+    pub(crate) fn read(keys: &Path, configured: IpAddr) -> Option<Self> {
         let text = std::fs::read_to_string(keys.join(FILE)).ok()?;
         let find = |key: &str| text.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(' '));
         let (ip, prefix_bits) = find("last")?.split_once('/')?;
@@ -56,7 +65,7 @@ impl Memory {
         (find("configured")? == configured.to_string()).then_some(Self { configured, last, lost })
     }
 
-    pub fn write(&self, keys: &Path) -> io::Result<()> {
+    pub(crate) fn write(&self, keys: &Path) -> io::Result<()> {
         let Self { configured, last: Interface { name, ip, prefix_bits }, lost } = self;
         let lost = lost.map(|ip| format!("lost {ip}\n")).unwrap_or_default();
         let text = format!("configured {configured}\nlast {ip}/{prefix_bits}\ninterface {name}\n{lost}");

@@ -53,7 +53,7 @@ pub(super) struct Positions(BTreeMap<(PathBuf, u64, u64), u64>);
 
 impl Positions {
     /// Returns the server's backups, oldest first.
-    pub fn list_backups(&mut self, copies: &Copies, source: &dyn Source) -> io::Result<Vec<Entry>> {
+    pub(crate) fn list_backups(&mut self, copies: &Copies, source: &dyn Source) -> io::Result<Vec<Entry>> {
         let known = std::mem::take(&mut self.0);
         let mut backups = Vec::new();
         for file in fs::read_dir(copies.dir())? {

@@ -15,7 +15,7 @@ pub(super) struct History(Vec<(u64, u64)>);
 
 impl History {
     /// Notes a measurement. Returns the days until only `free_min` bytes are left, if that is within a month.
-    pub fn predict_days(&mut self, usable: u64, free_min: u64, wall: u64) -> Option<u64> {
+    pub(crate) fn predict_days(&mut self, usable: u64, free_min: u64, wall: u64) -> Option<u64> {
         self.0.retain(|(at, _)| wall.checked_sub(*at).is_some_and(|age_ms| age_ms <= DAYS_KEPT * DAY_MS));
         if self.0.last().is_none_or(|(at, _)| wall - at >= DAY_MS) {
             self.0.push((wall, usable));

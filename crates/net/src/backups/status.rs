@@ -97,13 +97,13 @@ pub(super) struct Memory {
 }
 
 impl Memory {
-    pub fn read(data_dir: &Path) -> Self {
+    pub(crate) fn read(data_dir: &Path) -> Self {
         let bytes = std::fs::read(data_dir.join(FILE)).unwrap_or_default();
         serde_json::from_slice(&bytes).unwrap_or_default()
     }
 
     /// A full disk must not stop the reports about it, so a failure is only logged.
-    pub fn write(&self, data_dir: &Path) {
+    pub(crate) fn write(&self, data_dir: &Path) {
         let json = serde_json::to_vec(self).map_err(std::io::Error::from);
         if let Err(error) = json.and_then(|json| files::replace(&data_dir.join(FILE), json, files::PRIVATE)) {
             tracing::debug!(%error, "Could not store the state of the backups: {error}");

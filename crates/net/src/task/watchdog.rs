@@ -55,7 +55,7 @@ pub(super) struct Pulse {
 }
 
 impl Pulse {
-    pub fn register(name: &'static str, is_essential: bool) -> Arc<Self> {
+    pub(crate) fn register(name: &'static str, is_essential: bool) -> Arc<Self> {
         let pulse = Arc::new(Self {
             name,
             is_essential,
@@ -71,32 +71,32 @@ impl Pulse {
     }
 
     /// Returns false if the task must start again instead.
-    pub fn begin_poll(&self, waker: &Waker) -> bool {
+    pub(crate) fn begin_poll(&self, waker: &Waker) -> bool {
         self.waker.lock().clone_from(waker);
         self.polled_at.store(RUNNING_MS.load(Relaxed), Relaxed);
         !self.must_restart.load(Relaxed)
     }
 
-    pub fn end_poll(&self) {
+    pub(crate) fn end_poll(&self) {
         self.polled_at.store(NEVER, Relaxed);
     }
 
-    pub fn promise_turn(&self, within: Duration) {
+    pub(crate) fn promise_turn(&self, within: Duration) {
         let _ = self.due_at.compare_exchange(NEVER, 0, Relaxed, Relaxed);
         self.postpone_turn(within);
     }
 
     /// Never brings a turn forward, because another branch of the same task may be waiting.
-    pub fn postpone_turn(&self, within: Duration) {
+    pub(crate) fn postpone_turn(&self, within: Duration) {
         self.due_at.fetch_max(RUNNING_MS.load(Relaxed) + within.as_millis() as u64, Relaxed);
     }
 
     #[cfg(debug_assertions)]
-    pub fn takes_turns(&self) -> bool {
+    pub(crate) fn takes_turns(&self) -> bool {
         self.due_at.load(Relaxed) != NEVER
     }
 
-    pub fn wake(&self) {
+    pub(crate) fn wake(&self) {
         self.waker.lock().wake_by_ref();
     }
 

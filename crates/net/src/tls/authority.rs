@@ -23,7 +23,7 @@ use super::renewal::Existing;
 use super::validity::{NEW_BACK_DAYS, PERIOD_DAYS, Validity};
 
 /// Validity period of a revocation list, in days.
-pub const AUTHORITY_DAYS: i64 = 3_650;
+pub(crate) const AUTHORITY_DAYS: i64 = 3_650;
 /// Days until a new certificate expires.
 pub const CERTIFICATE_DAYS: i64 = PERIOD_DAYS - NEW_BACK_DAYS;
 

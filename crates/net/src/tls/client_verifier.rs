@@ -20,7 +20,7 @@ pub(super) struct ClientVerifier {
 }
 
 impl ClientVerifier {
-    pub fn load(authority: &Path) -> Result<Self, Error> {
+    pub(crate) fn load(authority: &Path) -> Result<Self, Error> {
         let Anchors { all, own } = Anchors::of(&*roots(authority)?);
         let build = |store| WebPkiClientVerifier::builder_with_provider(store, provider()).build();
         let form = |why: String| Error::Form { path: authority.to_owned(), what: "CA certificate", why };

@@ -27,17 +27,17 @@ pub(super) struct PeerChecks {
 }
 
 impl PeerChecks {
-    pub fn new(revocations: Arc<Revocations>, secret: Option<ClusterSecret>) -> Self {
+    pub(crate) fn new(revocations: Arc<Revocations>, secret: Option<ClusterSecret>) -> Self {
         Self { revocations, secret, quiet_until_ms: AtomicU64::new(0) }
     }
 
     /// Returns the ALPN protocols, in order of preference.
-    pub fn list_protocols(&self) -> Vec<Vec<u8>> {
+    pub(crate) fn list_protocols(&self) -> Vec<Vec<u8>> {
         self.secret.iter().map(|_| WITH_PROOFS.to_vec()).chain([b"http/1.1".to_vec()]).collect()
     }
 
     /// Runs the checks on a newly connected replica. I/O on the returned stream fails as soon as that replica's certificate is revoked.
-    pub async fn admit_peer(&self, mut stream: TlsStream<TcpStream>) -> io::Result<Stream> {
+    pub(crate) async fn admit_peer(&self, mut stream: TlsStream<TcpStream>) -> io::Result<Stream> {
         let (_, session) = stream.get_ref();
         let has_proof = session.alpn_protocol() == Some(WITH_PROOFS);
         let certificate = session.peer_certificates().and_then(<[_]>::first).ok_or(io::ErrorKind::PermissionDenied)?;

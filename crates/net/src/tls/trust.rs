@@ -34,7 +34,7 @@ pub(super) struct Anchors {
 }
 
 impl Anchors {
-    pub fn of(store: &RootCertStore) -> Self {
+    pub(crate) fn of(store: &RootCertStore) -> Self {
         let (own, foreign): (Vec<_>, Vec<_>) =
             store.roots.iter().cloned().partition(|ca| is_own_authority(&ca.subject));
         let own: Vec<_> = own.into_iter().map(|ca| TrustAnchor { name_constraints: None, ..ca }).collect();
@@ -66,18 +66,18 @@ pub(super) struct ServerVerifier {
 }
 
 impl ServerVerifier {
-    pub fn new(store: &RootCertStore) -> Self {
+    pub(crate) fn new(store: &RootCertStore) -> Self {
         let loaded = Mutex::new((None, Arc::new(Anchors::of(store))));
         Self { file: None, loaded, algorithms: provider().signature_verification_algorithms }
     }
 
     /// Applies all the usual checks, also to Brigade's own CAs. A machine that is also a screen has the kitchen's CA in its system store.
-    pub fn strict(store: RootCertStore) -> Self {
+    pub(crate) fn strict(store: RootCertStore) -> Self {
         let anchors = Anchors { all: Arc::new(store), own: Arc::new(RootCertStore::empty()) };
         Self { loaded: Mutex::new((None, Arc::new(anchors))), ..Self::new(&RootCertStore::empty()) }
     }
 
-    pub fn following(file: &Path) -> Result<Self, Error> {
+    pub(crate) fn following(file: &Path) -> Result<Self, Error> {
         Ok(Self { file: Some(file.to_owned()), ..Self::new(&*roots(file)?) })
     }
 

@@ -20,7 +20,7 @@ pub(super) struct Equipment {
 }
 
 impl Equipment {
-    pub fn reset(&mut self, to: &Self) {
+    pub(crate) fn reset(&mut self, to: &Self) {
         self.timetables.iter_mut().zip(&to.timetables).for_each(|(own, other)| own.reset(other));
         self.stations.copy_from_slice(&to.stations);
         self.decks.copy_from_slice(&to.decks);

@@ -14,11 +14,11 @@ pub(super) struct Paced<W> {
 }
 
 impl<W> Paced<W> {
-    pub fn new(to: W) -> Self {
+    pub(crate) fn new(to: W) -> Self {
         Self { to, began: Instant::now(), bytes: 0 }
     }
 
-    pub fn into_inner(self) -> W {
+    pub(crate) fn into_inner(self) -> W {
         self.to
     }
 }

@@ -37,7 +37,7 @@ pub(super) struct Slowness {
 }
 
 impl Slowness {
-    pub fn record(&mut self, node: NodeId, is_slow: bool) {
+    pub(crate) fn record(&mut self, node: NodeId, is_slow: bool) {
         if is_slow {
             self.announced.insert(node);
         } else {
@@ -45,7 +45,7 @@ impl Slowness {
         }
     }
 
-    pub fn is_announced(&self, node: NodeId) -> bool {
+    pub(crate) fn is_announced(&self, node: NodeId) -> bool {
         self.announced.contains(&node)
     }
 }

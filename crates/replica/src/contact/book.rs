@@ -23,7 +23,7 @@ impl AddressBook {
     /// Lists a member's possible addresses in order of preference. The address in the member's own configuration comes first, followed by
     /// the one recorded in the membership. Other addresses are tried only if both fail. This prevents another machine's outdated
     /// configuration file from overriding a working address.
-    pub fn list_candidates(&self, node: NodeId, recorded: &Peer, configured_here: Option<Peer>) -> Vec<Peer> {
+    pub(crate) fn list_candidates(&self, node: NodeId, recorded: &Peer, configured_here: Option<Peer>) -> Vec<Peer> {
         let [confirmed, announced] = [&self.responses, &self.requests].map(|all| all.get(&node)?.configured.as_ref());
         let (hint, route) = (self.hints.get(&node), self.routes.get(&node));
         let known = [confirmed, Some(recorded), hint, route, announced, configured_here.as_ref()];
@@ -35,7 +35,7 @@ impl AddressBook {
 
     /// Records that a member has responded at the address `at`. Returns `at`, updated with the member's new API address if the response
     /// contains one.
-    pub fn set_route(&mut self, node: NodeId, at: Peer, response: Greeting) -> Peer {
+    pub(crate) fn set_route(&mut self, node: NodeId, at: Peer, response: Greeting) -> Peer {
         let route = response.configured.clone().filter(|own| own.peer == at.peer).unwrap_or(at);
         self.routes.insert(node, route.clone());
         self.responses.insert(node, response);
@@ -43,7 +43,7 @@ impl AddressBook {
     }
 
     /// Stores the result of a round of greetings, and removes the entries for former members.
-    pub fn end_round(&mut self, round: Round, is_member: impl Fn(&NodeId) -> bool) {
+    pub(crate) fn end_round(&mut self, round: Round, is_member: impl Fn(&NodeId) -> bool) {
         self.round = round;
         self.routes.retain(|id, _| is_member(id));
         self.hints.retain(|id, _| is_member(id));
@@ -53,7 +53,7 @@ impl AddressBook {
 
     /// Returns the addresses that the other members use to reach this node, whose ID is `own`. Returns None unless all responding members
     /// report the same addresses.
-    pub fn find_own_addresses(&self, own: NodeId) -> Option<Peer> {
+    pub(crate) fn find_own_addresses(&self, own: NodeId) -> Option<Peer> {
         let rounds = self.round.reached.keys().filter_map(|id| Some(&self.responses.get(id)?.round));
         let current = rounds.filter(|round| round.membership == self.round.membership);
         let mut addresses = current.filter_map(|round| round.reached.get(&own));

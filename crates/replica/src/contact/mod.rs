@@ -92,7 +92,7 @@ pub(crate) struct Contacts {
 
 impl Contacts {
     /// Returns the addresses to use for a member. They override the ones recorded in the membership.
-    pub fn find_route(&self, node: NodeId) -> Option<Peer> {
+    pub(crate) fn find_route(&self, node: NodeId) -> Option<Peer> {
         self.book.lock().routes.get(&node).cloned()
     }
 }

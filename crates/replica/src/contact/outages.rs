@@ -17,7 +17,7 @@ struct Outage {
 impl Outages {
     /// Records a failure to reach a member, and returns a message to log if one is due. A single failure is not logged, because the member
     /// may still be starting.
-    pub fn record_failure(&mut self, node: NodeId, now_ms: u64) -> Option<String> {
+    pub(crate) fn record_failure(&mut self, node: NodeId, now_ms: u64) -> Option<String> {
         let outage = self.0.entry(node).or_insert(Outage { began_ms: now_ms, logged_ms: None });
         let line = match outage.logged_ms {
             None if now_ms > outage.began_ms => format!("Node {node} is unreachable"),
@@ -31,12 +31,12 @@ impl Outages {
     }
 
     /// Returns the nodes that have been unreachable for at least `span_ms`.
-    pub fn list_unreachable(&self, span_ms: u64, now_ms: u64) -> Vec<NodeId> {
+    pub(crate) fn list_unreachable(&self, span_ms: u64, now_ms: u64) -> Vec<NodeId> {
         self.0.iter().filter(|(_, outage)| outage.began_ms + span_ms <= now_ms).map(|(node, _)| *node).collect()
     }
 
     /// Returns a recovery message to log, but only if the member's outage was logged.
-    pub fn record_success(&mut self, node: NodeId, now_ms: u64) -> Option<String> {
+    pub(crate) fn record_success(&mut self, node: NodeId, now_ms: u64) -> Option<String> {
         let outage = self.0.remove(&node).filter(|outage| outage.logged_ms.is_some())?;
         Some(format!("Node {node} is reachable again after {} s", (now_ms - outage.began_ms) / 1_000))
     }

@@ -18,14 +18,14 @@ pub(super) struct RoundTrips {
 }
 
 impl RoundTrips {
-    pub fn record(&mut self, node: NodeId, took: Duration) {
+    pub(crate) fn record(&mut self, node: NodeId, took: Duration) {
         let samples = self.samples.entry(node).or_default();
         samples.push_front(took);
         samples.truncate(SAMPLES);
     }
 
     /// Updates `to_majority` from the other voters that have just answered. It stays as it was if they are too few.
-    pub fn conclude(&mut self, answering: impl Iterator<Item = NodeId>, voters: usize) {
+    pub(crate) fn conclude(&mut self, answering: impl Iterator<Item = NodeId>, voters: usize) {
         let find_median = |node| {
             let mut samples: Vec<Duration> = self.samples.get(&node)?.iter().copied().collect();
             samples.sort_unstable();

@@ -25,7 +25,7 @@ pub(super) struct WallClock {
 
 impl WallClock {
     /// Checks the wall clock against the timestamp of the last log entry (0 in a new kitchen).
-    pub fn start(last_entry_ms: u64, wall_ms: u64, boot_ms: u64) -> Self {
+    pub(crate) fn start(last_entry_ms: u64, wall_ms: u64, boot_ms: u64) -> Self {
         let mut clock = Self { previous_ms: (wall_ms, boot_ms), ..Self::default() };
         if last_entry_ms > 0 && wall_ms.checked_sub(last_entry_ms).is_none_or(|down_ms| down_ms > DOWNTIME_MS_MAX) {
             clock.detect_jump(last_entry_ms, wall_ms, boot_ms);
@@ -33,12 +33,12 @@ impl WallClock {
         clock
     }
 
-    pub fn compare_with_peer(&mut self, peer_ms: u64, wall_ms: u64) {
+    pub(crate) fn compare_with_peer(&mut self, peer_ms: u64, wall_ms: u64) {
         self.differences_ms.push(peer_ms.abs_diff(wall_ms));
     }
 
     /// Updates the clock warning, and logs it when it first appears.
-    pub fn check(&mut self, wall_ms: u64, boot_ms: u64) {
+    pub(crate) fn check(&mut self, wall_ms: u64, boot_ms: u64) {
         let (previous_wall_ms, previous_boot_ms) = std::mem::replace(&mut self.previous_ms, (wall_ms, boot_ms));
         self.detect_jump(previous_wall_ms + (boot_ms - previous_boot_ms), wall_ms, boot_ms);
         let implausible = (!PLAUSIBLE_MS.contains(&wall_ms)).then(|| "shows an implausible year".to_owned());

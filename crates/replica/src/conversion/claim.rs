@@ -41,7 +41,7 @@ struct Grant {
 }
 
 impl Claim {
-    pub fn read_own(store: &Store, node: NodeId) -> io::Result<Self> {
+    pub(crate) fn read_own(store: &Store, node: NodeId) -> io::Result<Self> {
         Ok(Self { node, last_log: last_log_id(store)?.1, applied: store.meta(key::APPLIED)?, is_binding: false })
     }
 

@@ -39,7 +39,7 @@ pub(crate) struct Conversion {
 
 impl Conversion {
     /// Copies the data directory if its rows are outdated.
-    pub fn load(store: &Store, kitchen: &Kitchen, data_dir: &Path) -> io::Result<Self> {
+    pub(crate) fn load(store: &Store, kitchen: &Kitchen, data_dir: &Path) -> io::Result<Self> {
         let last = last_log_id(store)?.1;
         if last.is_none() {
             store.put_meta_synced(key::LOG_RULES, &Rules::OLDEST)?;
@@ -51,7 +51,7 @@ impl Conversion {
         Ok(Self { is_cut: AtomicBool::new(is_cut), answering: Mutex::default() })
     }
 
-    pub fn is_cut(&self) -> bool {
+    pub(crate) fn is_cut(&self) -> bool {
         self.is_cut.load(Relaxed)
     }
 }

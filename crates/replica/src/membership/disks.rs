@@ -68,7 +68,7 @@ struct Known {
 }
 
 impl Disks {
-    pub fn load(store: &Arc<Store>, own: DiskIdentity) -> io::Result<Self> {
+    pub(crate) fn load(store: &Arc<Store>, own: DiskIdentity) -> io::Result<Self> {
         let disks = store.meta(key::PEER_DISKS)?.unwrap_or_default();
         let editions = store.meta(key::PEER_EDITIONS)?.unwrap_or_default();
         let lineage = store.meta(key::LINEAGE)?.unwrap_or_default();
@@ -79,29 +79,29 @@ impl Disks {
     }
 
     /// Returns the disk ID of this replica.
-    pub fn own_disk(&self) -> &str {
+    pub(crate) fn own_disk(&self) -> &str {
         &self.own.disk
     }
 
     /// Returns the version number of this replica's identity file.
-    pub fn own_edition(&self) -> u64 {
+    pub(crate) fn own_edition(&self) -> u64 {
         self.own.edition.load(Ordering::Acquire)
     }
 
     /// Returns the highest identity file version seen from `node`.
-    pub fn edition_of(&self, node: NodeId) -> u64 {
+    pub(crate) fn edition_of(&self, node: NodeId) -> u64 {
         self.known().editions.get(&node).copied().unwrap_or(0)
     }
 
     /// Returns all node IDs known to have been used, including those of former members.
-    pub fn list_used_ids(&self) -> BTreeSet<NodeId> {
+    pub(crate) fn list_used_ids(&self) -> BTreeSet<NodeId> {
         let known = self.known();
         known.disks.keys().chain(&known.used_ids).copied().chain([self.own.node]).collect()
     }
 
     /// Stores node IDs that, according to another member, have already been used. They may include the IDs of nodes that left the cluster
     /// before this replica joined.
-    pub fn add_used_ids(&self, ids: &BTreeSet<NodeId>) {
+    pub(crate) fn add_used_ids(&self, ids: &BTreeSet<NodeId>) {
         let mut known = self.known();
         if !ids.is_subset(&known.used_ids) {
             known.used_ids.extend(ids);
@@ -111,18 +111,18 @@ impl Disks {
     }
 
     /// Returns the ID of the restore that created this replica's log.
-    pub fn lineage(&self) -> String {
+    pub(crate) fn lineage(&self) -> String {
         self.known().lineage.clone()
     }
 
     /// Returns true if this replica has neither voted nor stored an entry, and was not restored.
-    pub fn is_blank(&self) -> bool {
+    pub(crate) fn is_blank(&self) -> bool {
         self.lineage().is_empty() && self.store.upgrade().is_some_and(|store| is_blank(&store).unwrap_or(false))
     }
 
     /// Rejects requests from replicas with a different lineage, because their logs may contain entries that ours lacks. An empty replica
     /// adopts the lineage of the first peer that contacts it.
-    pub fn admit_lineage(&self, node: NodeId, theirs: &str) -> Result<(), Refused> {
+    pub(crate) fn admit_lineage(&self, node: NodeId, theirs: &str) -> Result<(), Refused> {
         let mut known = self.known();
         if known.lineage == theirs {
             return Ok(());
@@ -141,7 +141,7 @@ impl Disks {
     }
 
     /// Accepts a request only if the node's disk ID and identity file version are consistent with its earlier requests.
-    pub fn check_request(&self, node: NodeId, disk: &str, edition: u64) -> Result<(), Refused> {
+    pub(crate) fn check_request(&self, node: NodeId, disk: &str, edition: u64) -> Result<(), Refused> {
         let seen = self.edition_of(node);
         if edition + EDITION_LAG_MAX < seen {
             return Err(Refused::OldCopy { node, edition, seen });
@@ -152,7 +152,7 @@ impl Disks {
     /// Rejects a response if the node's disk ID has changed. There is no need to check the identity file version, because our request
     /// included the highest version that we have seen. A replica running on an old copy of its data would have shut down instead of
     /// responding.
-    pub fn check_response(&self, node: NodeId, disk: &str, edition: u64) -> Result<(), Refused> {
+    pub(crate) fn check_response(&self, node: NodeId, disk: &str, edition: u64) -> Result<(), Refused> {
         let mut known = self.known();
         if known.disks.get(&node).is_some_and(|first| first != disk) {
             return Err(Refused::OtherDisk { node });
@@ -181,7 +181,7 @@ impl Disks {
 
     /// Stops this replica if a peer has seen a newer version of this replica's identity file. In that case, the local data directory is an
     /// old copy.
-    pub fn check_seen_edition(&self, seen: u64) -> Result<(), Refused> {
+    pub(crate) fn check_seen_edition(&self, seen: u64) -> Result<(), Refused> {
         let (node, edition) = (self.own.node, self.own_edition());
         if seen <= edition {
             return Ok(());
@@ -192,7 +192,7 @@ impl Disks {
     }
 
     /// Records that a node has stored the log up to this index.
-    pub fn acknowledge(&self, node: NodeId, term: u64, index: u64) {
+    pub(crate) fn acknowledge(&self, node: NodeId, term: u64, index: u64) {
         let mut known = self.known();
         let last = known.acknowledged.entry(node).or_insert((term, index));
         *last = if last.0 == term { (term, index.max(last.1)) } else { (term, index) };
@@ -201,7 +201,7 @@ impl Disks {
     /// Handles a node's report that an entry is missing from its log. If the node has already acknowledged that entry in this term, its
     /// data directory must be an old copy. In that case, this method increments the identity file version recorded for the node. The node
     /// sees the higher version in the next request, and shuts down. Without this check, openraft would panic on the leader.
-    pub fn check_missing_entry(&self, node: NodeId, term: u64, index: u64) -> Result<(), Refused> {
+    pub(crate) fn check_missing_entry(&self, node: NodeId, term: u64, index: u64) -> Result<(), Refused> {
         let mut known = self.known();
         if known.acknowledged.get(&node).is_none_or(|last| last.0 != term || last.1 < index) {
             return Ok(());

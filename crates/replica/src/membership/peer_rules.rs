@@ -28,18 +28,18 @@ pub(crate) struct PeerRules {
 
 impl PeerRules {
     /// Creates the table for a node that supports rules versions up to `own`.
-    pub fn new(node: NodeId, own: Rules) -> Self {
+    pub(crate) fn new(node: NodeId, own: Rules) -> Self {
         let releases = Mutex::new(BTreeMap::from([(node, RELEASE.to_owned())]));
         Self { own, heard: watch::Sender::new(BTreeMap::from([(node, own)])), releases, refusals: Mutex::default() }
     }
 
     /// Returns the newest rules version that this replica supports.
-    pub fn own_rules(&self) -> Rules {
+    pub(crate) fn own_rules(&self) -> Rules {
         self.own
     }
 
     /// Records the rules version and the release that a node announces. Refuses a node that is older than the previous release.
-    pub fn admit(&self, node: NodeId, rules: Option<&str>, release: Option<&str>) -> Result<(), Refused> {
+    pub(crate) fn admit(&self, node: NodeId, rules: Option<&str>, release: Option<&str>) -> Result<(), Refused> {
         let rules = rules.and_then(|text| text.parse().ok()).map(Rules).unwrap_or_default();
         self.heard.send_if_modified(|heard| heard.insert(node, rules) != Some(rules));
         let mut releases = self.releases.lock();
@@ -52,19 +52,19 @@ impl PeerRules {
     }
 
     /// Logs a refusal unless it is the node's latest, and returns it. The refused node can't show it, because its release can't read it.
-    pub fn report_once(&self, node: NodeId, refused: Refused) -> Refused {
+    pub(crate) fn report_once(&self, node: NodeId, refused: Refused) -> Refused {
         if self.refusals.lock().insert(node, refused.clone()).as_ref() != Some(&refused) {
             tracing::warn!("Rejected node {node}: {refused}");
         }
         refused
     }
 
-    pub fn find_release(&self, node: NodeId) -> Option<String> {
+    pub(crate) fn find_release(&self, node: NodeId) -> Option<String> {
         self.releases.lock().get(&node).cloned()
     }
 
     /// Returns a receiver that tracks the newest rules version supported by each node.
-    pub fn watch(&self) -> watch::Receiver<BTreeMap<NodeId, Rules>> {
+    pub(crate) fn watch(&self) -> watch::Receiver<BTreeMap<NodeId, Rules>> {
         self.heard.subscribe()
     }
 }

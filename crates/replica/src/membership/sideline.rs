@@ -73,7 +73,7 @@ pub(crate) struct Sidelines {
 
 impl Sidelines {
     /// Loads this node's sideline status. Maintenance mode persists across restarts.
-    pub fn load(node: NodeId, witness: bool, dir: PathBuf) -> Self {
+    pub(crate) fn load(node: NodeId, witness: bool, dir: PathBuf) -> Self {
         let maintenance = watch::Sender::new(dir.join(FILE).exists());
         let (others, revisions, writing, changing) = Default::default();
         let ticket = Mutex::new(rand::random());
@@ -81,7 +81,7 @@ impl Sidelines {
     }
 
     /// Returns the reason why this node is sidelined, or None if the node may take charge.
-    pub fn own_status(&self) -> Option<Sideline> {
+    pub(crate) fn own_status(&self) -> Option<Sideline> {
         match (self.witness, *self.maintenance.borrow()) {
             (true, _) => Some(Sideline::Witness),
             (false, true) => Some(Sideline::Maintenance),
@@ -90,12 +90,12 @@ impl Sidelines {
     }
 
     /// Returns a receiver that is woken when this node's maintenance starts or ends.
-    pub fn watch_own(&self) -> watch::Receiver<bool> {
+    pub(crate) fn watch_own(&self) -> watch::Receiver<bool> {
         self.maintenance.subscribe()
     }
 
     /// Voids all earlier tickets. Never waits for the disk.
-    pub fn renew_ticket(&self) -> Standing {
+    pub(crate) fn renew_ticket(&self) -> Standing {
         let mut ticket = self.ticket.lock();
         *ticket = rand::random();
         let is_settled = self.writing.try_lock().is_some();
@@ -103,7 +103,7 @@ impl Sidelines {
     }
 
     /// Turns maintenance on or off for this node. The change is durable when this returns true. Returns false if the ticket is void.
-    pub fn set_maintenance(&self, on: bool, ticket: Ticket) -> io::Result<bool> {
+    pub(crate) fn set_maintenance(&self, on: bool, ticket: Ticket) -> io::Result<bool> {
         let _writing = self.writing.lock();
         if ticket != *self.ticket.lock() {
             return Ok(false);
@@ -138,18 +138,18 @@ impl Sidelines {
     }
 
     /// Returns a node's last known sideline status, as reported by the node itself or by a leader.
-    pub fn of(&self, node: NodeId) -> Option<Sideline> {
+    pub(crate) fn of(&self, node: NodeId) -> Option<Sideline> {
         if node == self.node { self.own_status() } else { self.others().get(&node).copied() }
     }
 
     /// Returns the value to pass to `record_status` for a request that is sent now.
-    pub fn revision_of(&self, node: NodeId) -> u64 {
+    pub(crate) fn revision_of(&self, node: NodeId) -> u64 {
         self.revisions.lock().get(&node).copied().unwrap_or(0)
     }
 
     /// Records the sideline status that a node reported for itself in a response. Responses can overtake each other, so one is ignored if
     /// the status has changed since its request was sent.
-    pub fn record_status(&self, node: NodeId, revision_at_request: u64, said: &str) {
+    pub(crate) fn record_status(&self, node: NodeId, revision_at_request: u64, said: &str) {
         let mut revisions = self.revisions.lock();
         let revision = revisions.entry(node).or_default();
         if *revision != revision_at_request {
@@ -165,18 +165,18 @@ impl Sidelines {
     }
 
     /// Replaces the sideline statuses of all other nodes with those announced by the leader.
-    pub fn replace_statuses(&self, said: &str) {
+    pub(crate) fn replace_statuses(&self, said: &str) {
         *self.others() = read(said);
     }
 
     /// Formats this node's sideline status as a header value.
-    pub fn own_header_value(&self) -> String {
+    pub(crate) fn own_header_value(&self) -> String {
         self.own_status()
             .map_or_else(String::new, |sideline| format_header_value(&BTreeMap::from([(self.node, sideline)])))
     }
 
     /// Formats the sideline statuses of all known nodes as a header value.
-    pub fn full_header_value(&self) -> String {
+    pub(crate) fn full_header_value(&self) -> String {
         let mut all = self.others().clone();
         all.remove(&self.node);
         all.extend(self.own_status().map(|own| (self.node, own)));

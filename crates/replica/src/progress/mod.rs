@@ -126,12 +126,12 @@ impl Progress {
     }
 
     /// Replaces another replica's findings.
-    pub fn record_findings(&self, from: NodeId, stalls: Vec<Stall>) {
+    pub(crate) fn record_findings(&self, from: NodeId, stalls: Vec<Stall>) {
         self.0.lock().heard.insert(from, stalls);
     }
 
     /// Keeps only what a replica has said about its own standstill.
-    pub fn forget_hearsay(&self, from: NodeId) {
+    pub(crate) fn forget_hearsay(&self, from: NodeId) {
         self.0.lock().heard.entry(from).or_default().retain(|stall| stall.node == from && !stall.is_over);
     }
 }

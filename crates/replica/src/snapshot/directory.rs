@@ -39,7 +39,7 @@ impl Shelf {
     /// A full check of the current snapshot is left to `scrub`, because the file contains the whole archive and is slow to read. `keep` is
     /// the name of the snapshot that is being installed, if any. The file named by `keep` is fully verified before this function returns,
     /// and is never removed.
-    pub fn open(dir: PathBuf, cluster: &str, rules_max: Rules, keep: Option<&str>) -> io::Result<Self> {
+    pub(crate) fn open(dir: PathBuf, cluster: &str, rules_max: Rules, keep: Option<&str>) -> io::Result<Self> {
         let is_new = !dir.exists();
         fs::create_dir_all(&dir)?;
         // Sync the parent directory. Otherwise, a power failure could remove the new directory, along with any snapshot that is being
@@ -70,12 +70,12 @@ impl Shelf {
     }
 
     /// Returns the cluster that these snapshots belong to.
-    pub fn cluster(&self) -> &str {
+    pub(crate) fn cluster(&self) -> &str {
         &self.cluster
     }
 
     /// Opens the newest complete snapshot. The open file remains readable even if a newer snapshot replaces it.
-    pub fn current(&self) -> io::Result<Option<openraft::alias::SnapshotOf<Types, SnapshotFile>>> {
+    pub(crate) fn current(&self) -> io::Result<Option<openraft::alias::SnapshotOf<Types, SnapshotFile>>> {
         let current = self.lock();
         let Some(meta) = current.clone() else { return Ok(None) };
         let snapshot = SnapshotFile::kept(self.dir.join(name(&meta)))?;
@@ -84,14 +84,14 @@ impl Shelf {
 
     /// Creates a file for a snapshot that is being built or received. Dropping the returned value removes the file, unless `put` has
     /// already renamed it to its final name.
-    pub fn temporary(&self) -> io::Result<SnapshotFile> {
+    pub(crate) fn temporary(&self) -> io::Result<SnapshotFile> {
         let n = self.temporaries.fetch_add(1, Ordering::Relaxed);
         SnapshotFile::temporary(self.dir.join(format!("{n}.tmp")))
     }
 
     /// Stores a complete, synced snapshot file under its final name, and removes the previous snapshot. Ignores a file that is older than
     /// the current snapshot. Returns the name.
-    pub fn put(&self, meta: &SnapshotMeta, file: &SnapshotFile) -> io::Result<String> {
+    pub(crate) fn put(&self, meta: &SnapshotMeta, file: &SnapshotFile) -> io::Result<String> {
         let mut current = self.lock();
         let path = self.dir.join(name(meta));
         if current.as_ref().is_some_and(|c| c.last_log_id > meta.last_log_id) {
@@ -112,12 +112,12 @@ impl Shelf {
     }
 
     /// Opens a snapshot by name.
-    pub fn open_named(&self, name: &str) -> io::Result<SnapshotReader> {
+    pub(crate) fn open_named(&self, name: &str) -> io::Result<SnapshotReader> {
         SnapshotReader::open(File::open(self.dir.join(name))?)
     }
 
     /// Verifies an entire snapshot file, which must be complete and belong to this cluster.
-    pub fn check(&self, path: &Path) -> io::Result<SnapshotMeta> {
+    pub(crate) fn check(&self, path: &Path) -> io::Result<SnapshotMeta> {
         if path.extension().is_none_or(|e| e != SUFFIX) {
             return Err(io::Error::other("it is incomplete"));
         }
@@ -135,7 +135,7 @@ impl Shelf {
     }
 
     /// Verifies the entire current snapshot. If a newer snapshot replaces the file in the meantime, verification of the old file continues.
-    pub fn check_current(&self) -> io::Result<()> {
+    pub(crate) fn check_current(&self) -> io::Result<()> {
         let Some(current) = self.current()? else { return Ok(()) };
         SnapshotReader::open(current.snapshot.into_file()?)?.verify().map(drop)
     }
@@ -153,7 +153,7 @@ impl Shelf {
     }
 
     /// Like `check`, but for a file that does not have its final name yet.
-    pub fn check_content(&self, path: &Path) -> io::Result<SnapshotMeta> {
+    pub(crate) fn check_content(&self, path: &Path) -> io::Result<SnapshotMeta> {
         self.open_compatible(path)?.verify()
     }
 

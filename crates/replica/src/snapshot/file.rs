@@ -73,7 +73,7 @@ pub(crate) struct SnapshotWriter<W: Write> {
 }
 
 impl<W: Write> SnapshotWriter<W> {
-    pub fn new(file: W, cluster: &str, meta: &SnapshotMeta, rules: Rules) -> io::Result<Self> {
+    pub(crate) fn new(file: W, cluster: &str, meta: &SnapshotMeta, rules: Rules) -> io::Result<Self> {
         let mut file = BufWriter::new(file);
         file.write_all(MAGIC)?;
         let mut writer = Self { file, frames: 0, part: Part::State, pending: vec![] };
@@ -83,7 +83,7 @@ impl<W: Write> SnapshotWriter<W> {
     }
 
     /// Adds a row. The caller must add the state rows first and then the archive rows, each in key order.
-    pub fn row(&mut self, part: Part, key: &[u8], value: &[u8]) -> io::Result<()> {
+    pub(crate) fn row(&mut self, part: Part, key: &[u8], value: &[u8]) -> io::Result<()> {
         if part != self.part || self.pending.len() >= FRAME_BYTES {
             self.flush_rows()?;
             self.part = part;
@@ -96,7 +96,7 @@ impl<W: Write> SnapshotWriter<W> {
     }
 
     /// Writes the end frame. Does not sync.
-    pub fn finish(mut self) -> io::Result<W> {
+    pub(crate) fn finish(mut self) -> io::Result<W> {
         self.flush_rows()?;
         let end = End { frames: self.frames };
         self.frame(END, &codec::encode(&end))?;
@@ -131,7 +131,7 @@ pub(crate) struct SnapshotReader {
 }
 
 impl SnapshotReader {
-    pub fn open(file: File) -> io::Result<Self> {
+    pub(crate) fn open(file: File) -> io::Result<Self> {
         let mut file = BufReader::with_capacity(FRAME_BYTES, file);
         let mut magic = [0; 8];
         read(&mut file, &mut magic)?;
@@ -147,7 +147,7 @@ impl SnapshotReader {
     }
 
     /// Returns the rows of the next frame, or None after a valid end frame.
-    pub fn next(&mut self) -> io::Result<Option<(Part, Rows)>> {
+    pub(crate) fn next(&mut self) -> io::Result<Option<(Part, Rows)>> {
         let (kind, payload) = frame(&mut self.file)?;
         let part = match kind {
             END => return self.at_end(&payload),
@@ -160,7 +160,7 @@ impl SnapshotReader {
     }
 
     /// Reads the whole file, and verifies every checksum.
-    pub fn verify(mut self) -> io::Result<SnapshotMeta> {
+    pub(crate) fn verify(mut self) -> io::Result<SnapshotMeta> {
         while self.next()?.is_some() {}
         Ok(self.meta)
     }

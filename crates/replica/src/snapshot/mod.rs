@@ -3,10 +3,10 @@
 //! The view is taken while no entry is being applied. The metadata is read from the same view, so it always matches the
 //! rows. Snapshots are built on a separate thread, and never delay new entries.
 
-pub mod directory;
-pub mod file;
-pub mod install;
-pub mod scrub;
+pub(crate) mod directory;
+pub(crate) mod file;
+pub(crate) mod install;
+pub(crate) mod scrub;
 
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -42,26 +42,26 @@ pub(crate) struct SnapshotFile {
 }
 
 impl SnapshotFile {
-    pub fn temporary(path: PathBuf) -> io::Result<Self> {
+    pub(crate) fn temporary(path: PathBuf) -> io::Result<Self> {
         File::create(&path)?;
         Ok(Self { path, temporary: true, file: None })
     }
 
-    pub fn kept(path: PathBuf) -> io::Result<Self> {
+    pub(crate) fn kept(path: PathBuf) -> io::Result<Self> {
         let file = Some(File::open(&path)?);
         Ok(Self { path, temporary: false, file })
     }
 
-    pub fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         &self.path
     }
 
-    pub fn is_temporary(&self) -> bool {
+    pub(crate) fn is_temporary(&self) -> bool {
         self.temporary
     }
 
     /// Returns the open file, positioned at its beginning.
-    pub fn into_file(mut self) -> io::Result<File> {
+    pub(crate) fn into_file(mut self) -> io::Result<File> {
         self.file.take().map_or_else(|| File::open(&self.path), Ok)
     }
 }
@@ -84,7 +84,7 @@ pub(crate) struct SnapshotBuilder {
 impl SnapshotBuilder {
     /// Captures a consistent view of the database, and waits until the view is ready. A dedicated thread holds the view, because the view
     /// borrows the database.
-    pub async fn take_view(store: Arc<Store>, shelf: Arc<Shelf>) -> Self {
+    pub(crate) async fn take_view(store: Arc<Store>, shelf: Arc<Shelf>) -> Self {
         let (start, started) = channel::<oneshot::Sender<Built>>();
         let (taken, view_taken) = oneshot::channel();
         let work = move || {

@@ -25,22 +25,22 @@ pub(crate) struct Overlay<'a> {
 }
 
 impl<'a> Overlay<'a> {
-    pub fn new(store: &'a Store) -> Self {
+    pub(crate) fn new(store: &'a Store) -> Self {
         Self { store, rows: BTreeMap::new(), failed: RefCell::new(None) }
     }
 
     /// Makes these rows visible to later entries of the batch.
-    pub fn add(&mut self, rows: Vec<Row>) {
+    pub(crate) fn add(&mut self, rows: Vec<Row>) {
         self.rows.extend(rows.into_iter().map(|row| (row.key, row.value)));
     }
 
     /// Returns the changed rows by key. A deleted row has no value.
-    pub fn into_changes(self) -> BTreeMap<Vec<u8>, Option<Vec<u8>>> {
+    pub(crate) fn into_changes(self) -> BTreeMap<Vec<u8>, Option<Vec<u8>>> {
         self.rows
     }
 
     /// Returns an error if an earlier read failed.
-    pub fn failure(&self) -> io::Result<()> {
+    pub(crate) fn failure(&self) -> io::Result<()> {
         self.failed.take().map_or(Ok(()), Err)
     }
 }

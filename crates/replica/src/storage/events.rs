@@ -15,7 +15,7 @@ use crate::error::EventsError;
 use crate::types::Observed;
 
 /// Events are retained for at least this many log entries.
-pub const RING_INDICES: u64 = 50_000;
+pub(crate) const RING_INDICES: u64 = 50_000;
 
 /// Pruning interval, in log indices. Each pruning pass leaves one RocksDB tombstone.
 const PRUNE_EVERY: u64 = 2_048;

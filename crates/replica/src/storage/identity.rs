@@ -180,7 +180,7 @@ pub(crate) struct IdentityFile {
 
 impl IdentityFile {
     /// Reads the identity file of this directory, or creates one if the directory is new.
-    pub fn open(data_dir: &Path, database: bool, cluster: &str, node: NodeId) -> Result<Self, Error> {
+    pub(crate) fn open(data_dir: &Path, database: bool, cluster: &str, node: NodeId) -> Result<Self, Error> {
         let path = data_dir.join(FILE);
         let known = read(&path).map_err(|source| Error::File { path: path.clone(), source })?;
         let identity = match known {
@@ -201,22 +201,22 @@ impl IdentityFile {
     }
 
     /// Creates the identity file in a directory that does not have one yet.
-    pub fn create(data_dir: &Path, identity: Identity) -> io::Result<()> {
+    pub(crate) fn create(data_dir: &Path, identity: Identity) -> io::Result<()> {
         let edition = Arc::new(AtomicU64::new(identity.edition));
         Self { path: data_dir.join(FILE), identity, edition }.update(|_| ())
     }
 
-    pub fn identity(&self) -> &Identity {
+    pub(crate) fn identity(&self) -> &Identity {
         &self.identity
     }
 
     /// Returns a shared counter that tracks the file's on-disk version.
-    pub fn edition(&self) -> Arc<AtomicU64> {
+    pub(crate) fn edition(&self) -> Arc<AtomicU64> {
         self.edition.clone()
     }
 
     /// Applies `change` and rewrites the file atomically. The update is durable when this returns.
-    pub fn update(&mut self, change: impl FnOnce(&mut Identity)) -> io::Result<()> {
+    pub(crate) fn update(&mut self, change: impl FnOnce(&mut Identity)) -> io::Result<()> {
         let before = self.identity.clone();
         change(&mut self.identity);
         if self.identity == before && self.path.exists() {

@@ -35,7 +35,7 @@ pub(super) struct Keeper {
 
 impl Keeper {
     /// Starts the thread. Once the sender has been dropped, the thread writes the file one last time and exits.
-    pub fn start(file: IdentityFile, fatal: Fatal) -> (Sender<Progress>, JoinHandle<()>) {
+    pub(crate) fn start(file: IdentityFile, fatal: Fatal) -> (Sender<Progress>, JoinHandle<()>) {
         // The channel is unbounded, because the sync thread must not wait. It holds only the reports that arrive during one update.
         let (progress, reports) = channel();
         let keeper = Self { file, fatal, floor: None, floor_written: Instant::now() };

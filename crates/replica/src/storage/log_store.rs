@@ -36,7 +36,7 @@ pub(crate) struct LogStore {
 }
 
 impl LogStore {
-    pub fn new(store: Arc<Store>, writer: Writer, elections: Arc<Elections>) -> io::Result<Self> {
+    pub(crate) fn new(store: Arc<Store>, writer: Writer, elections: Arc<Elections>) -> io::Result<Self> {
         let purged: Option<LogId> = store.meta(key::PURGED)?;
         let first = AtomicU64::new(purged.map_or(0, |id| id.index + 1));
         Ok(Self { store, writer, first: Arc::new(first), tail: Arc::default(), elections })

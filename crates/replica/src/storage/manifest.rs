@@ -43,7 +43,7 @@ pub(crate) struct TornManifest {
 
 impl TornManifest {
     /// Reads the current MANIFEST. Returns None if the last record is not torn, even if the file is damaged in another way.
-    pub fn find(db: &Path) -> io::Result<Option<Self>> {
+    pub(crate) fn find(db: &Path) -> io::Result<Option<Self>> {
         let name = fs::read_to_string(db.join("CURRENT"))?.trim_end().to_owned();
         let mut whole = fs::read(db.join(&name))?;
         let Some(end) = torn_at(&whole) else { return Ok(None) };
@@ -54,7 +54,7 @@ impl TornManifest {
 
     /// Makes a copy of the database that omits the torn record, and passes the copy's path to `inspect`. The database itself is not
     /// modified.
-    pub fn inspect_without_torn_record<T>(&self, inspect: impl FnOnce(&Path) -> io::Result<T>) -> io::Result<T> {
+    pub(crate) fn inspect_without_torn_record<T>(&self, inspect: impl FnOnce(&Path) -> io::Result<T>) -> io::Result<T> {
         let copy = self.db.with_extension("look");
         remove(&copy)?;
         fs::create_dir(&copy)?;
@@ -73,7 +73,7 @@ impl TornManifest {
     }
 
     /// Removes the torn record from the MANIFEST, and syncs the change. Returns the path of a copy of the original file.
-    pub fn cut(&self) -> io::Result<PathBuf> {
+    pub(crate) fn cut(&self) -> io::Result<PathBuf> {
         let (path, kept) = (self.db.join(&self.name), self.db.with_file_name(format!("{}.torn", self.name)));
         fs::copy(&path, &kept)?;
         File::open(&kept)?.sync_all()?;

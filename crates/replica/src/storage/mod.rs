@@ -1,19 +1,19 @@
 //! A replica's data directory: the RocksDB database with the log, the rows, the archive and the events, and the identity file beside it.
 
-pub mod archive;
-pub mod events;
+pub(crate) mod archive;
+pub(crate) mod events;
 #[cfg(test)]
 mod figures;
-pub mod identity;
+pub(crate) mod identity;
 mod keeper;
-pub mod log_store;
-pub mod manifest;
-pub mod open;
-pub mod replay;
-pub mod space;
-pub mod state_machine;
-pub mod store;
+pub(crate) mod log_store;
+pub(crate) mod manifest;
+pub(crate) mod open;
+pub(crate) mod replay;
+pub(crate) mod space;
+pub(crate) mod state_machine;
+pub(crate) mod store;
 #[cfg(test)]
 mod suite;
-pub mod tail;
-pub mod writer;
+pub(crate) mod tail;
+pub(crate) mod writer;

@@ -35,7 +35,7 @@ pub(crate) struct Replay<'a> {
 
 impl<'a> Replay<'a> {
     /// Omits the entry with the index `end`, and all later ones.
-    pub fn run(store: &'a Store, end: Option<u64>) -> io::Result<Self> {
+    pub(crate) fn run(store: &'a Store, end: Option<u64>) -> io::Result<Self> {
         let (kitchen, applied) = (load_kitchen(store)?, store.meta::<LogId>(key::APPLIED)?);
         if let Some(last) = applied.map(|id| id.index).filter(|last| end.is_some_and(|end| end <= *last)) {
             return Err(invalid(format!("the entries up to {last} have been applied, and can't be omitted")));
@@ -60,7 +60,7 @@ impl<'a> Replay<'a> {
     }
 
     /// Ends the log with an entry that switches to `Rules::OLDEST`.
-    pub fn migrate(&mut self, log_id: LogId) -> io::Result<()> {
+    pub(crate) fn migrate(&mut self, log_id: LogId) -> io::Result<()> {
         self.meta.last_log_id = Some(log_id);
         self.change(log_id.index, |kitchen, archive| kitchen.migrate(log_id.index, archive)).map(drop)
     }
@@ -104,7 +104,7 @@ impl<'a> Replay<'a> {
     }
 
     /// Writes the state, followed by the archive with the replayed changes merged in. Both are written in key order.
-    pub fn write<W: Write>(self, cluster: &str, to: W) -> io::Result<W> {
+    pub(crate) fn write<W: Write>(self, cluster: &str, to: W) -> io::Result<W> {
         let mut writer = SnapshotWriter::new(to, cluster, &self.meta, self.kitchen.rules())?;
         for (key, value) in self.kitchen.rows() {
             writer.row(Part::State, &key, &value)?;

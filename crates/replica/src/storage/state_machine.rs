@@ -65,7 +65,12 @@ struct Batch<'a> {
 
 impl StateMachine {
     /// Creates the state machine for an open database. `replica` contains the kitchen that was loaded from that database.
-    pub fn new(store: Arc<Store>, replica: Arc<Replica>, shelf: Arc<Shelf>, options: &Options) -> io::Result<Self> {
+    pub(crate) fn new(
+        store: Arc<Store>,
+        replica: Arc<Replica>,
+        shelf: Arc<Shelf>,
+        options: &Options,
+    ) -> io::Result<Self> {
         let applied = store.meta(key::APPLIED)?;
         let membership = store.meta(key::MEMBERSHIP)?.unwrap_or_default();
         let (observer, rules_max) = (options.observer.clone(), options.rules_max);

@@ -33,19 +33,19 @@ const FAMILIES: [&str; 5] = [META, LOG, STATE, ARCHIVE, EVENTS];
 
 /// Keys in the `meta` column family.
 pub(crate) mod key {
-    pub const DISK: &str = "disk";
-    pub const VOTE: &str = "vote";
-    pub const PURGED: &str = "purged";
-    pub const APPLIED: &str = "applied";
-    pub const MEMBERSHIP: &str = "membership";
-    pub const INSTALLING: &str = "installing";
-    pub const EVENTS_FLOOR: &str = "events_floor";
-    pub const PEER_DISKS: &str = "peer_disks";
-    pub const PEER_EDITIONS: &str = "peer_editions";
-    pub const USED_IDS: &str = "used_ids";
-    pub const LINEAGE: &str = "lineage";
-    pub const LOG_RULES: &str = "log_rules";
-    pub const CONVERTER: &str = "converter";
+    pub(crate) const DISK: &str = "disk";
+    pub(crate) const VOTE: &str = "vote";
+    pub(crate) const PURGED: &str = "purged";
+    pub(crate) const APPLIED: &str = "applied";
+    pub(crate) const MEMBERSHIP: &str = "membership";
+    pub(crate) const INSTALLING: &str = "installing";
+    pub(crate) const EVENTS_FLOOR: &str = "events_floor";
+    pub(crate) const PEER_DISKS: &str = "peer_disks";
+    pub(crate) const PEER_EDITIONS: &str = "peer_editions";
+    pub(crate) const USED_IDS: &str = "used_ids";
+    pub(crate) const LINEAGE: &str = "lineage";
+    pub(crate) const LOG_RULES: &str = "log_rules";
+    pub(crate) const CONVERTER: &str = "converter";
 }
 
 /// A key and its value, as RocksDB returns them.
@@ -60,7 +60,7 @@ pub(crate) struct Store {
 
 impl Store {
     /// Opens the database. If `create` is set, creates it when it is missing.
-    pub fn open(path: &Path, create: bool, fatal: Fatal) -> io::Result<Self> {
+    pub(crate) fn open(path: &Path, create: bool, fatal: Fatal) -> io::Result<Self> {
         let mut options = database_options();
         options.create_if_missing(create);
         options.create_missing_column_families(create);
@@ -69,14 +69,14 @@ impl Store {
     }
 
     /// Opens the database read-only. Nothing on disk changes.
-    pub fn peek(path: &Path) -> io::Result<Self> {
+    pub(crate) fn peek(path: &Path) -> io::Result<Self> {
         let options = database_options();
         let db = DB::open_cf_descriptors_read_only(&options, path, families(), false).map_err(io::Error::other)?;
         Ok(Self { db, fatal: Fatal::default(), counters: Counters::default() })
     }
 
     /// Opens the database read-only, replaying the write-ahead log up to the first corrupt record. Nothing on disk changes.
-    pub fn peek_before_damage(path: &Path) -> io::Result<Self> {
+    pub(crate) fn peek_before_damage(path: &Path) -> io::Result<Self> {
         let options = before_damage_options();
         let db = DB::open_cf_descriptors_read_only(&options, path, families(), false).map_err(io::Error::other)?;
         Ok(Self { db, fatal: Fatal::default(), counters: Counters::default() })
@@ -84,31 +84,31 @@ impl Store {
 
     /// Opens the database and truncates the write-ahead log at the first corrupt record. Call `peek_before_damage` first to check which
     /// data would remain.
-    pub fn open_before_damage(path: &Path, fatal: Fatal) -> io::Result<Self> {
+    pub(crate) fn open_before_damage(path: &Path, fatal: Fatal) -> io::Result<Self> {
         let options = before_damage_options();
         let db = DB::open_cf_descriptors(&options, path, families()).map_err(io::Error::other)?;
         Ok(Self { db, fatal, counters: Counters::default() })
     }
 
-    pub fn cf(&self, name: &str) -> &ColumnFamily {
+    pub(crate) fn cf(&self, name: &str) -> &ColumnFamily {
         self.db.cf_handle(name).expect("every column family is opened with the database")
     }
 
     /// Reads a value from any column family.
-    pub fn get(&self, cf: &str, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
+    pub(crate) fn get(&self, cf: &str, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
         static OPTIONS: LazyLock<ReadOptions> = LazyLock::new(ReadOptions::default);
         self.failing("read", self.db.get_cf_opt(self.cf(cf), key, &OPTIONS))
     }
 
     /// Reads a record from `meta`.
-    pub fn meta<T: DeserializeOwned>(&self, key: &str) -> io::Result<Option<T>> {
+    pub(crate) fn meta<T: DeserializeOwned>(&self, key: &str) -> io::Result<Option<T>> {
         let bytes = self.get(META, key.as_bytes())?;
         let record = bytes.map(|b| codec::decode(&b)).transpose();
         self.fatal.check(&format!("record {key:?} of the database"), record)
     }
 
     /// Adds a row to a batch. A row without a value is deleted.
-    pub fn put_row(&self, batch: &mut WriteBatch, family: &str, key: &[u8], value: Option<&[u8]>) {
+    pub(crate) fn put_row(&self, batch: &mut WriteBatch, family: &str, key: &[u8], value: Option<&[u8]>) {
         match value {
             Some(value) => batch.put_cf(self.cf(family), key, value),
             None => batch.delete_cf(self.cf(family), key),
@@ -116,37 +116,42 @@ impl Store {
     }
 
     /// Adds a `meta` record to a batch.
-    pub fn put_meta<T: Serialize>(&self, batch: &mut WriteBatch, key: &str, value: &T) {
+    pub(crate) fn put_meta<T: Serialize>(&self, batch: &mut WriteBatch, key: &str, value: &T) {
         batch.put_cf(self.cf(META), key, codec::encode(value));
     }
 
     /// Writes a `meta` record and syncs it to disk.
-    pub fn put_meta_synced<T: Serialize>(&self, key: &str, value: &T) -> io::Result<()> {
+    pub(crate) fn put_meta_synced<T: Serialize>(&self, key: &str, value: &T) -> io::Result<()> {
         let mut batch = WriteBatch::default();
         self.put_meta(&mut batch, key, value);
         self.write_synced(batch)
     }
 
     /// Writes a batch to memory and to the operating system's cache. The batch survives a process crash, but not a power failure.
-    pub fn write(&self, batch: WriteBatch) -> io::Result<()> {
+    pub(crate) fn write(&self, batch: WriteBatch) -> io::Result<()> {
         brigade_net::task::strike("write");
         self.failing("write", self.db.write(batch))
     }
 
     /// Writes a batch, and waits until it and all earlier writes are on disk.
-    pub fn write_synced(&self, batch: WriteBatch) -> io::Result<()> {
+    pub(crate) fn write_synced(&self, batch: WriteBatch) -> io::Result<()> {
         let mut options = WriteOptions::default();
         options.set_sync(true);
         self.failing("synced write", self.db.write_opt(batch, &options))
     }
 
     /// Waits until all earlier writes are on disk.
-    pub fn sync(&self) -> io::Result<()> {
+    pub(crate) fn sync(&self) -> io::Result<()> {
         self.failing("sync", self.db.flush_wal(true))
     }
 
     /// Iterates over the rows with `from <= key < to`, in key order.
-    pub fn scan(&self, cf: &str, from: Vec<u8>, to: Option<Vec<u8>>) -> impl Iterator<Item = io::Result<RawRow>> + '_ {
+    pub(crate) fn scan(
+        &self,
+        cf: &str,
+        from: Vec<u8>,
+        to: Option<Vec<u8>>,
+    ) -> impl Iterator<Item = io::Result<RawRow>> + '_ {
         let mut options = ReadOptions::default();
         options.set_iterate_lower_bound(from);
         if let Some(to) = to {
@@ -157,7 +162,7 @@ impl Store {
     }
 
     /// Iterates over the rows with `key < to`, in reverse key order.
-    pub fn scan_back(&self, cf: &str, to: Option<Vec<u8>>) -> impl Iterator<Item = io::Result<RawRow>> + '_ {
+    pub(crate) fn scan_back(&self, cf: &str, to: Option<Vec<u8>>) -> impl Iterator<Item = io::Result<RawRow>> + '_ {
         let mut options = ReadOptions::default();
         if let Some(to) = to {
             options.set_iterate_upper_bound(to);

@@ -27,7 +27,7 @@ struct Kept {
 
 impl Tail {
     /// Appends newly written entries, each paired with its encoded size.
-    pub fn push(&self, written: Vec<(LogEntry, usize)>) {
+    pub(crate) fn push(&self, written: Vec<(LogEntry, usize)>) {
         let mut kept = self.kept();
         for (entry, bytes) in written {
             if kept.last().is_some_and(|last| last + 1 != entry.log_id.index) {
@@ -43,7 +43,7 @@ impl Tail {
     }
 
     /// Removes the entries after `index`, because they have been truncated from the log.
-    pub fn truncate_after(&self, index: Option<u64>) {
+    pub(crate) fn truncate_after(&self, index: Option<u64>) {
         let mut kept = self.kept();
         while kept.last() > index {
             let last = kept.entries.pop_back();
@@ -52,7 +52,7 @@ impl Tail {
     }
 
     /// Returns the entries `[from, to)`, or None if some of them are not in memory.
-    pub fn read(&self, from: u64, to: u64) -> Option<Vec<LogEntry>> {
+    pub(crate) fn read(&self, from: u64, to: u64) -> Option<Vec<LogEntry>> {
         let kept = self.kept();
         let first = kept.entries.front()?.0.log_id.index;
         let within = from.checked_sub(first)? as usize..to.checked_sub(first)? as usize;

@@ -40,7 +40,7 @@ pub(crate) struct Writer {
 
 impl Writer {
     /// Starts the thread. Once all `Writer`s have been dropped, the thread syncs one last time and exits.
-    pub fn start(store: Arc<Store>, identity: IdentityFile) -> (Self, JoinHandle<()>) {
+    pub(crate) fn start(store: Arc<Store>, identity: IdentityFile) -> (Self, JoinHandle<()>) {
         let (jobs, waiting) = channel();
         let (keeper, keeping) = Keeper::start(identity, store.fatal.clone());
         let writer = Self { jobs, store: store.clone() };
@@ -55,14 +55,14 @@ impl Writer {
     }
 
     /// Queues a job for the next sync. If the thread has exited, the job's callback is dropped, which openraft treats as an error.
-    pub fn submit(&self, job: Job) {
+    pub(crate) fn submit(&self, job: Job) {
         self.store.counters.syncs_asked.fetch_add(1, Relaxed);
         // Sending fails only if the thread has panicked, which is already fatal.
         let _ = self.jobs.send(job);
     }
 
     /// Submits a job, and waits for its result.
-    pub async fn wait(&self, job: impl FnOnce(oneshot::Sender<io::Result<()>>) -> Job) -> io::Result<()> {
+    pub(crate) async fn wait(&self, job: impl FnOnce(oneshot::Sender<io::Result<()>>) -> Job) -> io::Result<()> {
         let (done, result) = oneshot::channel();
         self.submit(job(done));
         result.await.unwrap_or_else(|_| Err(io::Error::other("the sync thread has ended")))

@@ -28,7 +28,7 @@ impl From<AppendResult<Types>> for AppendResponse {
 
 impl AppendResponse {
     /// Returns None for a conflict with a request that names no previous entry, which no correct replica reports.
-    pub fn into_result(self, request: &AppendEntriesRequest<Types>) -> Option<AppendResult<Types>> {
+    pub(crate) fn into_result(self, request: &AppendEntriesRequest<Types>) -> Option<AppendResult<Types>> {
         Some(match self {
             Self::Success => Ok(request.last_log_id()),
             Self::PartialSuccess(last) => Ok(last),
@@ -59,7 +59,7 @@ impl From<VoteRequest<Types>> for Ballot {
 
 impl Ballot {
     /// `own` is the receiver's vote. A transfer that does not name its leader comes from the leader of the term before the candidate's.
-    pub fn into_request(self, own: Vote) -> VoteRequest<Types> {
+    pub(crate) fn into_request(self, own: Vote) -> VoteRequest<Types> {
         let is_next_term = self.vote.leader_id.term.checked_sub(1) == Some(own.leader_id.term);
         let implied = (self.leadership_transfer && is_next_term).then_some(own);
         let leadership_transfer_from = self.leadership_transfer_from.or(implied);

@@ -66,7 +66,7 @@ pub(crate) struct Network {
 
 impl Network {
     /// Creates the HTTP clients of this node. Does not connect yet.
-    pub fn new(
+    pub(crate) fn new(
         options: &Options,
         disks: Arc<Disks>,
         rules: Arc<PeerRules>,
@@ -111,16 +111,16 @@ impl Network {
         }
     }
 
-    pub fn contacts(&self) -> &Contacts {
+    pub(crate) fn contacts(&self) -> &Contacts {
         &self.contacts
     }
 
-    pub fn elections(&self) -> &Elections {
+    pub(crate) fn elections(&self) -> &Elections {
         &self.elections
     }
 
     /// Sends a greeting to a member, using only the given address.
-    pub async fn greet(
+    pub(crate) async fn greet(
         &self,
         target: NodeId,
         peer: &Peer,
@@ -132,7 +132,7 @@ impl Network {
     }
 
     /// Returns true if a replica accepts a greeting. Unlike `greet`, this records nothing about the replica, not even its disk ID.
-    pub async fn probe(&self, target: NodeId, peer: &Peer, greeting: &Greeting, limit: Duration) -> bool {
+    pub(crate) async fn probe(&self, target: NodeId, peer: &Peer, greeting: &Greeting, limit: Duration) -> bool {
         let client = self.to(target, peer, &self.heartbeats);
         let sent = client.client.send(client.request_at(&peer.peer, wire::GREET), codec::encode(greeting).into());
         let answered = async { sent.await.ok()?.error_for_status().ok()?.bytes().await.ok() };
@@ -140,22 +140,32 @@ impl Network {
     }
 
     /// Asks the leader for the read index. This node must apply the log up to that index before serving a read.
-    pub async fn read_index(&self, target: NodeId, peer: &Peer, limit: Duration) -> Result<u64, PeerRequestError> {
+    pub(crate) async fn read_index(
+        &self,
+        target: NodeId,
+        peer: &Peer,
+        limit: Duration,
+    ) -> Result<u64, PeerRequestError> {
         self.to(target, peer, &self.heartbeats).call(wire::READ_INDEX, &(), limit).await
     }
 
     /// Asks a follower whether it is in prompt contact with a majority.
-    pub async fn audition(&self, target: NodeId, peer: &Peer, limit: Duration) -> Result<bool, PeerRequestError> {
+    pub(crate) async fn audition(
+        &self,
+        target: NodeId,
+        peer: &Peer,
+        limit: Duration,
+    ) -> Result<bool, PeerRequestError> {
         self.to(target, peer, &self.heartbeats).call(wire::AUDITION, &(), limit).await
     }
 
     /// Waits until the peer's process exits, or the peer announces that it is shutting down.
-    pub async fn wait_for_peer_exit(&self, target: NodeId, peer: &Peer) -> PeerExit {
+    pub(crate) async fn wait_for_peer_exit(&self, target: NodeId, peer: &Peer) -> PeerExit {
         self.to(target, peer, &self.heartbeats).wait_for_peer_exit().await
     }
 
     /// Sends a leadership transfer that does not come from openraft.
-    pub async fn send_transfer(
+    pub(crate) async fn send_transfer(
         &self,
         target: NodeId,
         peer: &Peer,
@@ -166,7 +176,7 @@ impl Network {
     }
 
     /// Asks a member for a new ticket.
-    pub async fn ask_standing(
+    pub(crate) async fn ask_standing(
         &self,
         target: NodeId,
         peer: &Peer,
@@ -175,7 +185,7 @@ impl Network {
         self.to(target, peer, &self.heartbeats).call(wire::STANDING, &(), limit).await
     }
 
-    pub async fn send_claim(
+    pub(crate) async fn send_claim(
         &self,
         target: NodeId,
         peer: &Peer,
@@ -186,7 +196,7 @@ impl Network {
     }
 
     /// Turns maintenance on or off for another node. Returns false if the ticket is void.
-    pub async fn set_maintenance(
+    pub(crate) async fn set_maintenance(
         &self,
         target: NodeId,
         peer: &Peer,

@@ -17,12 +17,12 @@ pub(super) struct AdaptiveTimeout {
 }
 
 impl AdaptiveTimeout {
-    pub fn for_entries(options: &Options) -> Self {
+    pub(crate) fn for_entries(options: &Options) -> Self {
         Self::between(options.append_deadline(), ENTRIES_MAX)
     }
 
     /// openraft keeps a leader in place for the maximum election timeout after it has sent a heartbeat that is then answered.
-    pub fn for_heartbeats(options: &Options) -> Self {
+    pub(crate) fn for_heartbeats(options: &Options) -> Self {
         Self::between(
             Duration::from_millis(options.heartbeat_ms * 3 / 4),
             Duration::from_millis(options.election_max_ms),
@@ -33,13 +33,13 @@ impl AdaptiveTimeout {
         Self { min, max: max.max(min), current: min }
     }
 
-    pub fn get(&self) -> Duration {
+    pub(crate) fn get(&self) -> Duration {
         self.current
     }
 
     /// Records how long a request took, whether it was answered or timed out. The timeout shrinks slowly, because requests that need no
     /// sync alternate with those that do.
-    pub fn note_duration(&mut self, took: Duration) {
+    pub(crate) fn note_duration(&mut self, took: Duration) {
         self.current = (self.current * 31 / 32).max(2 * took).clamp(self.min, stretch(self.max));
     }
 }

@@ -80,7 +80,7 @@ pub(crate) enum Cause {
 }
 
 impl Closed {
-    pub fn new(ArchivedOrder { order, pizzas }: &ArchivedOrder, closing: Closing) -> Self {
+    pub(crate) fn new(ArchivedOrder { order, pizzas }: &ArchivedOrder, closing: Closing) -> Self {
         let discarded = order.discarded.iter().map(|pizza| (pizza.pizza, pizza.recipe_version, &pizza.history));
         let all = discarded.chain(pizzas.iter().map(|pizza| (pizza.id, pizza.recipe_version, &pizza.history)));
         let steps =
@@ -102,34 +102,34 @@ impl Closed {
         }
     }
 
-    pub fn is_ready(&self) -> bool {
+    pub(crate) fn is_ready(&self) -> bool {
         self.closing.late_ms.is_some()
     }
 
     /// Returns the lateness of an order that broke its promise.
-    pub fn find_delay_ms(&self) -> Option<u64> {
+    pub(crate) fn find_delay_ms(&self) -> Option<u64> {
         self.closing.late_ms.filter(|ms| is_late(*ms, self.is_for_later)).map(i64::unsigned_abs)
     }
 
     /// Returns the time from arrival to ready. None for an order for later.
-    pub fn find_ready_ms(&self) -> Option<Millis> {
+    pub(crate) fn find_ready_ms(&self) -> Option<Millis> {
         (self.is_ready() && !self.is_for_later).then(|| self.closing.wall.saturating_sub(self.placed_wall))
     }
 
     /// Returns the time in which the order was open. For an order for later, that begins with its first step.
-    pub fn find_span(&self) -> Option<Range<u64>> {
+    pub(crate) fn find_span(&self) -> Option<Range<u64>> {
         let first_step = || self.steps.iter().map(|step| step.span.start).min();
         Some(if self.is_for_later { first_step()? } else { self.placed_wall }..self.closing.wall)
     }
 
-    pub fn find_price(&self, item: &Item) -> Option<&Price> {
+    pub(crate) fn find_price(&self, item: &Item) -> Option<&Price> {
         self.closing.prices.as_ref()?.iter().find(|(priced, _)| priced == item).map(|(_, price)| price)
     }
 }
 
 impl Closing {
     /// Describes the closing of an order from before the journal.
-    pub fn of_older(order: &Order) -> Self {
+    pub(crate) fn of_older(order: &Order) -> Self {
         let was_ready = matches!(order.status, OrderStatus::Ready | OrderStatus::Collected);
         let late_ms = order.ended_at.filter(|_| was_ready).map(|at| order.measure_lateness(at));
         Self { wall: order.ended_wall.unwrap_or(order.placed_wall), late_ms, prices: None }
@@ -152,13 +152,13 @@ impl Step {
         })
     }
 
-    pub fn duration_ms(&self) -> Millis {
+    pub(crate) fn duration_ms(&self) -> Millis {
         self.span.end - self.span.start
     }
 }
 
 impl Waste {
-    pub fn new(order: &Order, pizza: &DiscardedPizza) -> Self {
+    pub(crate) fn new(order: &Order, pizza: &DiscardedPizza) -> Self {
         let wall = find_wall(order, pizza.at, pizza.wall);
         Self {
             order: order.id.clone(),
@@ -173,12 +173,12 @@ impl Waste {
         }
     }
 
-    pub fn list_all(order: &Order) -> impl Iterator<Item = Self> {
+    pub(crate) fn list_all(order: &Order) -> impl Iterator<Item = Self> {
         order.discarded.iter().filter(|pizza| pizza.state != PizzaState::Queued).map(|pizza| Self::new(order, pizza))
     }
 
     /// Takes the cause and the device's words from the notes about the order.
-    pub fn explain(&mut self, notes: &[&Note]) {
+    pub(crate) fn explain(&mut self, notes: &[&Note]) {
         for note in notes {
             match note {
                 Note::Wasted { pizza, device, .. } if *pizza == self.pizza => {
@@ -194,7 +194,7 @@ impl Waste {
 }
 
 impl Cause {
-    pub fn name_device(&self) -> Option<String> {
+    pub(crate) fn name_device(&self) -> Option<String> {
         if let Self::Device(device) = self { Some(device.to_string()) } else { None }
     }
 }

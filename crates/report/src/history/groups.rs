@@ -15,7 +15,7 @@ pub(crate) struct Group {
 }
 
 impl Group {
-    pub fn includes(&self, id: &DeviceId) -> bool {
+    pub(crate) fn includes(&self, id: &DeviceId) -> bool {
         self.devices.iter().any(|(own, _)| own == id)
     }
 }

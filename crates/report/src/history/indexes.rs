@@ -33,7 +33,7 @@ pub(crate) fn visit_closed(source: &dyn Source, span: Range<u64>, visit: Visit<'
 
 impl Index {
     /// Visits the orders whose time in this index is within `span`.
-    pub fn visit(self, source: &dyn Source, span: Range<u64>, visit: Visit<'_>) -> Result<(), Error> {
+    pub(crate) fn visit(self, source: &dyn Source, span: Range<u64>, visit: Visit<'_>) -> Result<(), Error> {
         self.scan(source, self.find_position(source, span.start)?, &mut |archived| {
             let is_within = self.find_wall(&archived.order) < span.end;
             if is_within { visit(archived).map(|()| true) } else { Ok(false) }
@@ -41,7 +41,7 @@ impl Index {
     }
 
     /// Returns the time of the oldest order that is still stored.
-    pub fn find_first_wall(self, source: &dyn Source) -> Result<Option<u64>, Error> {
+    pub(crate) fn find_first_wall(self, source: &dyn Source) -> Result<Option<u64>, Error> {
         Ok(self.probe(source, 0)?.map(|(_, wall)| wall))
     }
 

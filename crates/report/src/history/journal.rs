@@ -16,7 +16,7 @@ const FIRST_ROWS: usize = 16;
 pub(crate) struct Notes(Vec<(u64, Note)>);
 
 impl Notes {
-    pub fn read(source: &dyn Source, span: Range<u64>) -> Result<Self, Error> {
+    pub(crate) fn read(source: &dyn Source, span: Range<u64>) -> Result<Self, Error> {
         let rows = read_series(source, Series::Notes, span, Note::read)?;
         let notes = rows.into_iter().flat_map(|(wall, notes)| notes.into_iter().map(move |note| (wall, note)));
         Ok(Self::without_opening(source, notes.collect()))
@@ -30,7 +30,7 @@ impl Notes {
     }
 
     /// Reads the first notes from this time on. An interruption is noted at its end, so they have any that reaches back across it.
-    pub fn read_first(source: &dyn Source, wall: u64) -> Result<Self, Error> {
+    pub(crate) fn read_first(source: &dyn Source, wall: u64) -> Result<Self, Error> {
         let mut notes = Vec::new();
         for (key, value) in source.list_rows_after(&Series::Notes.key_before(wall), FIRST_ROWS)? {
             let Some(wall) = Series::Notes.read_wall(&key) else { break };
@@ -39,11 +39,11 @@ impl Notes {
         Ok(Self::without_opening(source, notes))
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = (u64, &Note)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (u64, &Note)> {
         self.0.iter().map(|(wall, note)| (*wall, note))
     }
 
-    pub fn count_failures(&self, of: &DeviceId) -> u64 {
+    pub(crate) fn count_failures(&self, of: &DeviceId) -> u64 {
         self.iter().filter(|(_, note)| matches!(note, Note::Failed { device } if device == of)).count() as u64
     }
 }
@@ -63,25 +63,25 @@ pub(crate) fn group_by_order<'a>(notes: impl Iterator<Item = &'a Note>) -> BTree
 pub(crate) struct States(Vec<(Range<u64>, Availability)>);
 
 impl States {
-    pub fn read(source: &dyn Source, span: Range<u64>) -> Result<Self, Error> {
+    pub(crate) fn read(source: &dyn Source, span: Range<u64>) -> Result<Self, Error> {
         read_states(source, Series::Availability, span, Availability::read).map(Self)
     }
 
-    pub fn select(&self, holds: impl Fn(&Availability) -> bool) -> Spans {
+    pub(crate) fn select(&self, holds: impl Fn(&Availability) -> bool) -> Spans {
         self.0.iter().filter(|(_, state)| holds(state)).map(|(span, _)| span.clone()).collect()
     }
 
     /// Returns the times in which an installed device was available, or was not.
-    pub fn select_device(&self, device: &DeviceId, is_available: bool) -> Spans {
+    pub(crate) fn select_device(&self, device: &DeviceId, is_available: bool) -> Spans {
         self.select(|state| state.devices.get(device) == Some(&is_available))
     }
 
-    pub fn list_devices(&self) -> impl Iterator<Item = &DeviceId> {
+    pub(crate) fn list_devices(&self) -> impl Iterator<Item = &DeviceId> {
         self.0.iter().flat_map(|(_, state)| state.devices.keys())
     }
 
     /// Returns the times in which the kitchen could not cook, each with its first cause.
-    pub fn list_stops(&self) -> Vec<(Range<u64>, Stop)> {
+    pub(crate) fn list_stops(&self) -> Vec<(Range<u64>, Stop)> {
         let find_cause = |wall: u64| self.0.iter().find(|(span, _)| span.contains(&wall))?.1.stop;
         let stopped = self.select(|state| state.stop.is_some());
         stopped.iter().filter_map(|span| Some((span.clone(), find_cause(span.start)?))).collect()

@@ -32,7 +32,7 @@ pub(crate) struct History {
 }
 
 impl History {
-    pub fn read(source: &dyn Source, period: Period) -> Result<Self, Error> {
+    pub(crate) fn read(source: &dyn Source, period: Period) -> Result<Self, Error> {
         let (span, since) = (period.span(), source.read_kitchen(|kitchen| kitchen.journal_since()).unwrap_or(u64::MAX));
         let notes = Notes::read(source, span.clone())?;
         let mut orders = BTreeMap::new();
@@ -69,7 +69,7 @@ impl History {
         Ok(Self { is_journaled: since <= span.start, period, orders, waste, notes })
     }
 
-    pub fn list_steps(&self) -> impl Iterator<Item = &Step> {
+    pub(crate) fn list_steps(&self) -> impl Iterator<Item = &Step> {
         self.orders.iter().flat_map(|order| &order.steps)
     }
 }

@@ -22,7 +22,7 @@ pub(crate) struct Service {
 
 impl Service {
     /// `span` is the part of the period that has passed.
-    pub fn read(source: &dyn Source, history: &History, span: Range<u64>) -> Result<Self, Error> {
+    pub(crate) fn read(source: &dyn Source, history: &History, span: Range<u64>) -> Result<Self, Error> {
         let (present_hours, open_orders) = source.read_kitchen(|kitchen| {
             let waiting =
                 kitchen.active_orders().filter(|order| order.ready_wall.is_none() && order.reopened.is_none());
@@ -50,7 +50,7 @@ impl Service {
     }
 
     /// Returns true if the kitchen's hours say that it was closed, and it had no order to finish.
-    pub fn was_closed(&self, wall: u64) -> bool {
+    pub(crate) fn was_closed(&self, wall: u64) -> bool {
         self.with_hours.contains(wall) && !self.spans.contains(wall)
     }
 }

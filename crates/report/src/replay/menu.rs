@@ -20,7 +20,7 @@ pub(super) type Timings = BTreeMap<DeviceId, BTreeMap<Action, Timing>>;
 pub(super) struct Menu(BTreeMap<Dish, Recipe>);
 
 impl Menu {
-    pub fn measure(source: &dyn Source, history: &History) -> Self {
+    pub(crate) fn measure(source: &dyn Source, history: &History) -> Self {
         let mut steps: BTreeMap<Dish, Vec<&Step>> = BTreeMap::new();
         for item in history.orders.iter().flat_map(|order| &order.items[..order.pizzas]) {
             steps.entry((item.recipe.clone(), item.size.clone())).or_default();
@@ -33,15 +33,15 @@ impl Menu {
         Self(steps.into_iter().enumerate().map(measure).collect())
     }
 
-    pub fn list_recipes(&self) -> Vec<Recipe> {
+    pub(crate) fn list_recipes(&self) -> Vec<Recipe> {
         self.0.values().cloned().collect()
     }
 
-    pub fn find_id(&self, item: &Item) -> Option<RecipeId> {
+    pub(crate) fn find_id(&self, item: &Item) -> Option<RecipeId> {
         self.0.get(&(item.recipe.clone(), item.size.clone())).map(|recipe| recipe.id.clone())
     }
 
-    pub fn measure_devices(&self, history: &History) -> Timings {
+    pub(crate) fn measure_devices(&self, history: &History) -> Timings {
         let mut groups: BTreeMap<(&DeviceId, Action), Vec<&Step>> = BTreeMap::new();
         list_measured(history).for_each(|step| groups.entry((&step.device, step.job.action())).or_default().push(step));
         let mut devices = Timings::new();
@@ -57,7 +57,7 @@ impl Menu {
     }
 
     /// Returns the simulation's noise, in thousandths. That noise is uniform, so its limit is twice the steps' mean deviation.
-    pub fn measure_noise(&self, history: &History, devices: &Timings) -> u64 {
+    pub(crate) fn measure_noise(&self, history: &History, devices: &Timings) -> u64 {
         let deviations =
             list_measured(history).filter(|step| matches!(step.job, Job::Prep | Job::Finish)).filter_map(|step| {
                 let Timing::Pace(permille) = devices[&step.device][&step.job.action()] else { return None };

@@ -23,16 +23,16 @@ pub(super) struct Variant {
 }
 
 impl Line {
-    pub fn list_devices(&self) -> Vec<MeasuredDevice> {
+    pub(crate) fn list_devices(&self) -> Vec<MeasuredDevice> {
         self.groups.concat()
     }
 
-    pub fn can_cook(&self, settings: &Settings) -> bool {
+    pub(crate) fn can_cook(&self, settings: &Settings) -> bool {
         can_cook(&self.list_devices(), settings)
     }
 
     /// Copies the busiest device of each group, and removes the least busy one. A group never loses its last device, nor a stage its last camera.
-    pub fn list_variants(&self, settings: &Settings) -> impl Iterator<Item = Variant> {
+    pub(crate) fn list_variants(&self, settings: &Settings) -> impl Iterator<Item = Variant> {
         let of_group = |group: &Vec<MeasuredDevice>| {
             let has_twin = |it: &&MeasuredDevice| {
                 group.iter().any(|other| other.id != it.id && other.facts.stages == it.facts.stages)
@@ -66,7 +66,7 @@ impl Line {
 
 impl Variant {
     /// Gives an added oven the door of the oven that it copies.
-    pub fn adapt_settings(&self, settings: &Settings) -> Settings {
+    pub(crate) fn adapt_settings(&self, settings: &Settings) -> Settings {
         let mut settings = settings.clone();
         for ovens in [&mut settings.one_door_ovens, &mut settings.multi_door_ovens] {
             let copy = self.devices.last().filter(|_| self.change > 0 && ovens.contains(&self.device));

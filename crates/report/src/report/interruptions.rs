@@ -36,7 +36,7 @@ pub(crate) struct Break {
 
 impl Break {
     /// Returns false for a failover that the devices did not notice. Its span is only a gap in the log.
-    pub fn is_pause(&self) -> bool {
+    pub(crate) fn is_pause(&self) -> bool {
         self.message.key != "interruption.failover"
     }
 }

@@ -22,7 +22,7 @@ pub(super) struct Sales<'a> {
 }
 
 impl<'a> Sales<'a> {
-    pub fn new(history: &'a History) -> Self {
+    pub(crate) fn new(history: &'a History) -> Self {
         let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
         for price in list_sales(&history.orders).filter_map(|(order, item)| order.find_price(item)) {
             *counts.entry(&price.currency).or_default() += 1;
@@ -31,7 +31,7 @@ impl<'a> Sales<'a> {
     }
 
     /// Returns the figures of a part of the period.
-    pub fn measure(&self, time: String, span: Range<u64>) -> ReportVolume {
+    pub(crate) fn measure(&self, time: String, span: Range<u64>) -> ReportVolume {
         let History { orders, waste, .. } = self.history;
         let [first, end] = [span.start, span.end].map(|wall| orders.partition_point(|order| order.closing.wall < wall));
         let [waste_before, waste_until] =
@@ -46,11 +46,11 @@ impl<'a> Sales<'a> {
         })
     }
 
-    pub fn list_days(&self) -> Vec<ReportVolume> {
+    pub(crate) fn list_days(&self) -> Vec<ReportVolume> {
         self.history.period.list_days().map(|(date, day)| self.measure(date.to_string(), day)).collect()
     }
 
-    pub fn list_hours(&self) -> Vec<ReportVolume> {
+    pub(crate) fn list_hours(&self) -> Vec<ReportVolume> {
         let History { period, orders, waste, .. } = self.history;
         let walls = orders.iter().map(|order| order.closing.wall).chain(waste.iter().map(|it| it.counted_wall));
         let starts: BTreeSet<u64> = walls.map(|wall| period.find_hour(wall)).collect();
@@ -59,7 +59,7 @@ impl<'a> Sales<'a> {
         starts.iter().map(|start| self.measure(period.format_local(*start), *start..find_end(*start))).collect()
     }
 
-    pub fn list_other_currencies(&self) -> Vec<OtherSales> {
+    pub(crate) fn list_other_currencies(&self) -> Vec<OtherSales> {
         let mut sums: BTreeMap<&str, OtherSales> = BTreeMap::new();
         let prices = list_sales(&self.history.orders).filter_map(|(order, item)| order.find_price(item));
         for price in prices.filter(|price| Some(price.currency.as_str()) != self.currency) {
@@ -71,7 +71,7 @@ impl<'a> Sales<'a> {
         sums.into_values().collect()
     }
 
-    pub fn list_dishes(&self, source: &dyn Source) -> Vec<DishSales> {
+    pub(crate) fn list_dishes(&self, source: &dyn Source) -> Vec<DishSales> {
         let mut by_recipe: BTreeMap<&RecipeId, Vec<Sale<'_>>> = BTreeMap::new();
         list_sales(&self.history.orders).for_each(|sale| by_recipe.entry(&sale.1.recipe).or_default().push(sale));
         let describe = |(recipe, sales): (&RecipeId, Vec<Sale<'a>>)| {
@@ -83,7 +83,7 @@ impl<'a> Sales<'a> {
         dishes
     }
 
-    pub fn count_unpriced(&self) -> u64 {
+    pub(crate) fn count_unpriced(&self) -> u64 {
         list_sales(&self.history.orders).filter(|sale| self.find_amount(*sale).is_none()).count() as u64
     }
 

@@ -35,11 +35,11 @@ pub(super) struct Tables<'a> {
 }
 
 impl<'a> Tables<'a> {
-    pub fn new(report: &'a KitchenReport, language: Language) -> Self {
+    pub(crate) fn new(report: &'a KitchenReport, language: Language) -> Self {
         Self { report, language, zone: TimeZone::get(&report.time_zone).unwrap_or(TimeZone::UTC) }
     }
 
-    pub fn build(&self, name: &str) -> Option<Table> {
+    pub(crate) fn build(&self, name: &str) -> Option<Table> {
         let report = self.report;
         Some(match name {
             "totals" => table!((name, cell) in self.list_totals();

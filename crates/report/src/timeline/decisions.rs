@@ -35,11 +35,11 @@ pub(super) fn list_questions<'a>(subject: &'a Subject, context: &'a Context) -> 
 
 impl Asked<'_> {
     /// Returns true if the pizza had to wait for the answer.
-    pub fn holds_up(&self, pizza: PizzaId) -> bool {
+    pub(crate) fn holds_up(&self, pizza: PizzaId) -> bool {
         self.incident.question.find_concern().1.is_none_or(|own| own == pizza)
     }
 
-    pub fn describe(&self) -> Entry {
+    pub(crate) fn describe(&self) -> Entry {
         let (question, answer) = (name_question(&self.incident.question), self.incident.answer.as_ref());
         let result = match (self.decision, answer) {
             (Some(decision), _) => format!("decision.{}", name_decision(decision)),

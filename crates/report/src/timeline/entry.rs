@@ -13,38 +13,38 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    pub fn new(kind: &str, wall: u64, message: Message) -> Self {
+    pub(crate) fn new(kind: &str, wall: u64, message: Message) -> Self {
         Self { wall, view: build!(TimelineEntry { kind: kind.to_owned(), at: rfc3339(wall), messages: vec![message] }) }
     }
 
-    pub fn during(kind: &str, span: Range<u64>, message: Message) -> Self {
+    pub(crate) fn during(kind: &str, span: Range<u64>, message: Message) -> Self {
         let mut entry = Self::new(kind, span.start, message);
         entry.view.duration_ms = Some(measure(&span));
         entry
     }
 
     /// Adds the result.
-    pub fn ending(mut self, result: Option<Message>) -> Self {
+    pub(crate) fn ending(mut self, result: Option<Message>) -> Self {
         self.view.messages.extend(result);
         self
     }
 
-    pub fn by(mut self, device: Option<String>) -> Self {
+    pub(crate) fn by(mut self, device: Option<String>) -> Self {
         self.view.device = device;
         self
     }
 
-    pub fn quoting(mut self, words: Option<String>) -> Self {
+    pub(crate) fn quoting(mut self, words: Option<String>) -> Self {
         self.view.words = words.filter(|words| !words.is_empty());
         self
     }
 
-    pub fn failing(mut self, is_failure: bool) -> Self {
+    pub(crate) fn failing(mut self, is_failure: bool) -> Self {
         self.view.is_failure = is_failure;
         self
     }
 
-    pub fn finish(mut self) -> TimelineEntry {
+    pub(crate) fn finish(mut self) -> TimelineEntry {
         self.view.text = self.view.messages.iter().map(Message::to_english).collect::<Vec<_>>().join(": ");
         self.view
     }

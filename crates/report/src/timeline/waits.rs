@@ -25,7 +25,7 @@ pub(super) struct Waits<'a> {
 
 impl Waits<'_> {
     /// Explains the time before a step. `device` is the one that then did the step.
-    pub fn explain(&self, wait: Range<u64>, job: Job, device: Option<&DeviceId>) -> Vec<Entry> {
+    pub(crate) fn explain(&self, wait: Range<u64>, job: Job, device: Option<&DeviceId>) -> Vec<Entry> {
         let mut causes = self.list_causes(&wait, job, device);
         causes.iter_mut().for_each(|(span, _)| *span = overlap(span, &wait));
         let mut limits: Vec<u64> =

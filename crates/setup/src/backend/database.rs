@@ -12,13 +12,13 @@ use brigade_ctl::Confirm;
 use crate::home::{Home, Server};
 
 /// Returns the SQLite file if its path is relative, and nothing is there.
-pub fn find_missing_file(options: &Options) -> Option<&Path> {
+pub(crate) fn find_missing_file(options: &Options) -> Option<&Path> {
     let path = options.database.strip_prefix("sqlite:")?.trim_start_matches("//").split('?').next()?;
     Some(Path::new(path)).filter(|file| file.is_relative() && !file.exists() && !path.starts_with(':'))
 }
 
 /// Fails if the database would be new, although a backend seems to exist in another directory.
-pub fn refuse_second_database(options: &Options, config: Option<&Path>) -> Result<()> {
+pub(crate) fn refuse_second_database(options: &Options, config: Option<&Path>) -> Result<()> {
     let Some(file) = find_missing_file(options) else { return Ok(()) };
     let service = Home::of_system(Server::Backend).dir;
     let elsewhere = config.and_then(Path::parent).into_iter().chain([&*service]).map(|dir| dir.join(file));
@@ -34,7 +34,7 @@ pub fn refuse_second_database(options: &Options, config: Option<&Path>) -> Resul
     Ok(())
 }
 
-pub async fn back_up(options: &Options, file: &Path) -> Result<()> {
+pub(crate) async fn back_up(options: &Options, file: &Path) -> Result<()> {
     store::back_up(options, file).await?;
     let has_keys = brigade_backend::recovery::backups::inspect(file).await?.sealed_machine.is_some();
     println!("Backed up the database to {}", file.display());
@@ -44,7 +44,7 @@ pub async fn back_up(options: &Options, file: &Path) -> Result<()> {
     Ok(())
 }
 
-pub async fn restore(options: &Options, file: &Path, confirm: &Confirm) -> Result<()> {
+pub(crate) async fn restore(options: &Options, file: &Path, confirm: &Confirm) -> Result<()> {
     confirm.ask(&format!("replace the database with {}", file.display()))?;
     let kept = store::restore(options, file).await?;
     match super::recovery::is_of_other_machine(options, file).await {

@@ -14,7 +14,7 @@ use brigade_net::tls::{Dialer, Identity};
 
 /// Reads the file and the environment variables. Does not check that values are in range: `Options::faults` does that later, after the
 /// command-line arguments have been applied.
-pub fn read(path: Option<&Path>) -> Result<Options, Error> {
+pub(crate) fn read(path: Option<&Path>) -> Result<Options, Error> {
     let shown = path.unwrap_or(Path::new("the environment"));
     let unreadable = |why| Error::Value(format!("the configuration file {} can't be read: {why}", shown.display()));
     let text = path.map(brigade_net::input::read_text).transpose().map_err(unreadable)?.unwrap_or_default();

@@ -14,16 +14,16 @@ use brigade_net::tls::{CA, CA_KEY};
 /// The backend has stopped, in order to listen at its machine's new address.
 #[derive(Debug, thiserror::Error)]
 #[error("this machine has a new address: start the backend again")]
-pub struct Moved;
+pub(crate) struct Moved;
 
 /// Returns the backend's address if it follows its machine: it has its own CA, and kitchens reach it at the address where it listens.
-pub fn find_movable_address(options: &Options) -> Option<IpAddr> {
+pub(crate) fn find_movable_address(options: &Options) -> Option<IpAddr> {
     let is_direct = matches!(options.urls.as_slice(), [url] if parse_movable(url) == Some(options.listen));
     Some(options.listen.ip()).filter(|ip| is_movable(*ip) && is_direct && find_keys(options).is_some())
 }
 
 /// Replaces the configured address with the one that the machine has now.
-pub fn follow_machine(mut options: Options) -> Options {
+pub(crate) fn follow_machine(mut options: Options) -> Options {
     let current =
         find_movable_address(&options).zip(find_keys(&options)).and_then(|(old, keys)| find_current(old, keys).ok());
     if let Some(new) = current {
@@ -41,12 +41,12 @@ pub(crate) fn check_address(options: &Options) -> anyhow::Result<()> {
 }
 
 /// Returns true if another CA has issued the backend's certificate. It then need not name the address on which the backend listens.
-pub fn has_foreign_certificate(options: &Options) -> bool {
+pub(crate) fn has_foreign_certificate(options: &Options) -> bool {
     options.tls_cert.as_deref().is_some_and(|path| Existing::read(path).is_ok_and(|it| it.is_foreign()))
 }
 
 /// Renews the backend's certificate if it is due or lacks the current address.
-pub async fn update_certificate(options: &Options, log: &mut FailureLog) {
+pub(crate) async fn update_certificate(options: &Options, log: &mut FailureLog) {
     let (Some(dir), Some(path)) = (find_keys(options), &options.tls_cert) else { return };
     let hosts =
         find_movable_address(options).into_iter().flat_map(|ip| [ip.to_string(), Group::of_backend().host_name()]);
@@ -57,7 +57,7 @@ pub async fn update_certificate(options: &Options, log: &mut FailureLog) {
 
 /// Keeps the certificate valid, and announces the backend. Returns once the machine has another address. `configured` is the address in
 /// the configuration file.
-pub async fn run_until_moved(options: Options, configured: IpAddr) -> Moved {
+pub(crate) async fn run_until_moved(options: Options, configured: IpAddr) -> Moved {
     let renew = async {
         let mut log = FailureLog::default();
         loop {

@@ -36,7 +36,7 @@ const LIFE_MS: u64 = 24 * 3_600_000;
     arg = clap::arg!(--config <FILE>).value_parser(clap::value_parser!(std::path::PathBuf)).hide(true),
     arg = clap::arg!(--database <URL>).hide(true),
 )]
-pub struct Args {
+pub(crate) struct Args {
     /// Port for kitchens, shops and the web page
     #[arg(long, default_value_t = PORT)]
     port: u16,
@@ -49,7 +49,7 @@ pub struct Args {
     placement: Placement,
 }
 
-pub async fn run(args: Args) -> ExitCode {
+pub(crate) async fn run(args: Args) -> ExitCode {
     let prepared =
         args.prepare().await.and_then(|progress| Ok((backend_file::read(Some(&progress.home.config))?, progress)));
     let (options, mut progress) = match prepared {

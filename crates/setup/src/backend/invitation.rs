@@ -13,7 +13,7 @@ use brigade_net::tls::pinning::{CA_PATH, compute_fingerprint};
 use brigade_protocol::Id;
 use brigade_web::invitation::{Code, Kind, Secret};
 
-pub async fn issue_code(options: Options, kitchen: Option<&Id>, life_ms: u64) -> Result<Code> {
+pub(crate) async fn issue_code(options: Options, kitchen: Option<&Id>, life_ms: u64) -> Result<Code> {
     ensure!(
         !options.urls.is_empty(),
         "a code must say where kitchens reach the backend: add urls = [\"https://HOST:PORT\"] to its configuration"
@@ -27,7 +27,7 @@ pub async fn issue_code(options: Options, kitchen: Option<&Id>, life_ms: u64) ->
 }
 
 /// Returns the route for the CA certificate, if the backend has its own CA.
-pub fn route_authority(options: &Options) -> Result<Router> {
+pub(crate) fn route_authority(options: &Options) -> Result<Router> {
     let serve = |pem: String| get(async move || ([(header::CONTENT_TYPE, "application/x-x509-ca-cert")], pem));
     Ok(read_authority(options)?.map(|pem| Router::new().route(CA_PATH, serve(pem))).unwrap_or_default())
 }

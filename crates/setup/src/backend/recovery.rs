@@ -20,7 +20,7 @@ use crate::scratch::create_scratch;
 const PATIENCE: Duration = Duration::from_secs(300);
 
 #[derive(clap::Args)]
-pub struct KeyArgs {
+pub(crate) struct KeyArgs {
     /// File with the recovery key [default: read it from standard input]
     #[arg(long, value_name = "FILE")]
     recovery_key_file: Option<PathBuf>,
@@ -28,7 +28,7 @@ pub struct KeyArgs {
 
 impl KeyArgs {
     /// Checks a backup, and opens its keys and settings.
-    pub async fn open_backup(&self, backup: &Path) -> Result<(Machine, RecoveryKey)> {
+    pub(crate) async fn open_backup(&self, backup: &Path) -> Result<(Machine, RecoveryKey)> {
         let sealed = backups::inspect(backup).await?.sealed_machine.with_context(|| {
             format!(
                 "{} has no keys, because it is from a release before 0.5.0, or from a backend without its own CA: see docs/operate/backend-recovery.md",
@@ -59,13 +59,13 @@ impl KeyArgs {
 }
 
 /// Returns true if a backup has keys that this backend's recovery key does not open.
-pub async fn is_of_other_machine(options: &Options, backup: &Path) -> bool {
+pub(crate) async fn is_of_other_machine(options: &Options, backup: &Path) -> bool {
     let sealed = backups::inspect(backup).await.ok().and_then(|inspection| inspection.sealed_machine);
     let key = find_keys(options).and_then(|dir| RecoveryKey::open(dir).ok());
     sealed.zip(key).is_some_and(|(sealed, key)| key.unseal(&sealed).is_none())
 }
 
-pub async fn rehearse(backup: &Path, key: &KeyArgs) -> Result<()> {
+pub(crate) async fn rehearse(backup: &Path, key: &KeyArgs) -> Result<()> {
     let opened = match backups::inspect(backup).await?.sealed_machine {
         Some(_) => Some(key.open_backup(backup).await?),
         None => None,
@@ -95,7 +95,7 @@ fn describe_machine(machine: &Machine) -> String {
 }
 
 /// The running backend does the work, so that the result holds for its user and its sandbox.
-pub async fn back_up_and_copy(options: &Options) -> Result<()> {
+pub(crate) async fn back_up_and_copy(options: &Options) -> Result<()> {
     let data_dir = options.backup.dir.as_ref().and(backups::locate_data(options));
     let data_dir = data_dir.context("this backend takes no backups: set backup.dir, or name a file")?;
     let probe = std::net::TcpListener::bind(super::identity::follow_machine(options.clone()).listen);

@@ -31,7 +31,7 @@ pub(super) struct Place<'a> {
 }
 
 /// Does all that `backend init --restore` does before it starts the backend, in `dir`. Returns the path of the database.
-pub async fn rehearse_restore(backup: &Path, opened: (Machine, RecoveryKey), dir: &Path) -> Result<PathBuf> {
+pub(crate) async fn rehearse_restore(backup: &Path, opened: (Machine, RecoveryKey), dir: &Path) -> Result<PathBuf> {
     let progress = Progress::begin(Home::choose(Server::Backend, Some(dir))?, "rehearsal", "")?;
     let place = Place { address: Some("127.0.0.1"), port: Some(0), may_read_old_files: false };
     write_files(&progress, backup, opened, place).await?;

@@ -6,14 +6,14 @@ use brigade_backend as backend;
 use brigade_controller::config;
 
 /// Replacement for a secret.
-pub const REDACTED: &str = "(redacted)";
+pub(crate) const REDACTED: &str = "(redacted)";
 /// Prefix of an API token. At least `TOKEN_DIGITS` hexadecimal digits follow.
 const TOKEN_PREFIX: &str = "brigade_";
 const TOKEN_DIGITS: usize = 64;
 
 /// Returns the configuration with secrets redacted. Comments are removed, because they may also contain secrets. Fails if the text is not
 /// valid TOML.
-pub fn configuration(text: &str) -> Result<String, String> {
+pub(crate) fn configuration(text: &str) -> Result<String, String> {
     let mut table: Table = brigade_api::toml_file::parse_untyped(text).map_err(|error| error.to_string())?;
     redact_table(&mut table, &[]);
     toml::to_string(&table).map_err(|error| error.to_string())
@@ -48,7 +48,7 @@ fn without_user(text: &str) -> String {
 }
 
 /// Removes the data about guests from a list of orders or incidents.
-pub fn redact_guests(orders: &str) -> String {
+pub(crate) fn redact_guests(orders: &str) -> String {
     let mut orders = serde_json::from_str(orders).unwrap_or_default();
     redact_guest_fields(&mut orders);
     orders.to_string()
@@ -69,7 +69,7 @@ fn redact_guest_fields(value: &mut serde_json::Value) {
 }
 
 /// Removes the sentences about guests from events, log lines or audit records.
-pub fn redact_sentences(records: &str) -> String {
+pub(crate) fn redact_sentences(records: &str) -> String {
     let mut records = serde_json::from_str(records).unwrap_or_default();
     redact_guest_fields(&mut records);
     redact_sentences_in(&mut records);
@@ -92,7 +92,7 @@ fn redact_sentences_in(value: &mut serde_json::Value) {
 }
 
 /// Redacts `token`, and anything else that looks like an API token.
-pub fn text(text: &str, token: Option<&str>) -> String {
+pub(crate) fn text(text: &str, token: Option<&str>) -> String {
     let mut redacted = String::with_capacity(text.len());
     let mut rest = text;
     while let Some(at) = rest.find(TOKEN_PREFIX) {

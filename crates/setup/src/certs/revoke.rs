@@ -17,7 +17,7 @@ use brigade_net::tls::{PEER, PEER_KEY, PEERS_CA, PEERS_CRL, Revocations};
 use super::PEERS_CA_KEY;
 
 #[derive(clap::Args)]
-pub struct Revoke {
+pub(crate) struct Revoke {
     /// ID of the node
     #[arg(long, value_name = "ID")]
     node: NodeId,
@@ -29,7 +29,7 @@ pub struct Revoke {
 }
 
 impl Revoke {
-    pub fn run(&self) -> Result<()> {
+    pub(crate) fn run(&self) -> Result<()> {
         let (dir, own) = (&self.dir, self.dir.join(format!("node-{}", self.node)));
         ensure!(own.join(PEER).exists(), "{} does not exist: check --node and --dir", own.join(PEER).display());
         self.confirm.ask(&format!("revoke the peer certificates of node {} permanently", self.node))?;
@@ -54,7 +54,7 @@ impl Revoke {
 }
 
 /// Archives a copy of the node's peer certificate, if it has one. Returns the directory that holds the node's archived certificates.
-pub fn archive_certificate(dir: &Path, node: NodeId) -> Result<PathBuf> {
+pub(crate) fn archive_certificate(dir: &Path, node: NodeId) -> Result<PathBuf> {
     let (archive, current) = (dir.join(format!("issued/node-{node}")), dir.join(format!("node-{node}/{PEER}")));
     if Summary::read(&current).is_ok() {
         let text = fs::read_to_string(&current)?;
@@ -65,7 +65,7 @@ pub fn archive_certificate(dir: &Path, node: NodeId) -> Result<PathBuf> {
 }
 
 /// Copies the revocation list, if there is one, into the directory of each node.
-pub fn distribute_list(dir: &Path) -> Result<()> {
+pub(crate) fn distribute_list(dir: &Path) -> Result<()> {
     if Revocations::load(dir)?.list_serials().is_empty() {
         return Ok(());
     }

@@ -8,7 +8,7 @@ use brigade_net::address::{list_addresses_beside, parse_movable};
 use super::Finding;
 
 /// Returns the fix for the unreachable address or URL `target`. `usual` is the fix if no address has changed.
-pub fn advise_on_unreachable(config: &Config, target: &str, usual: &str) -> String {
+pub(crate) fn advise_on_unreachable(config: &Config, target: &str, usual: &str) -> String {
     let (Some(own), Some(target)) = (config.find_movable_address(), parse_movable(target)) else {
         return usual.to_owned();
     };
@@ -30,7 +30,7 @@ fn advise_move(own: IpAddr, other: IpAddr) -> String {
 }
 
 /// A node that listens in the wrong network still reaches its `peers`, but they can't reach it.
-pub fn check_own_network<'a>(config: &Config, peers: impl Iterator<Item = &'a str>) -> Option<Finding> {
+pub(crate) fn check_own_network<'a>(config: &Config, peers: impl Iterator<Item = &'a str>) -> Option<Finding> {
     let own = config.find_movable_address()?;
     let beside: Vec<IpAddr> = peers.filter_map(parse_movable).flat_map(|at| list_addresses_beside(at.ip())).collect();
     let other = beside.first().filter(|_| !beside.contains(&own))?;

@@ -9,7 +9,7 @@ use crate::local_node::LocalNode;
 const TOPIC: &str = "alerts";
 const TEST: &str = "run `brigade ctl webhooks test`";
 
-pub async fn check_alerts(config: &Config) -> Vec<Finding> {
+pub(crate) async fn check_alerts(config: &Config) -> Vec<Finding> {
     let is_witness = config.nodes.iter().any(|node| node.id == config.node && node.witness);
     let Some(node) = LocalNode::of(config).filter(|_| !is_witness) else { return Vec::new() };
     match node.get::<ReceiversView>(&format!("{}/v1/alerts/receivers", node.urls[0])).await {

@@ -11,7 +11,7 @@ use crate::backend::file as backend_file;
 use crate::backend::identity::{check_address, follow_machine, has_foreign_certificate};
 use crate::home::Home;
 
-pub async fn check_backend(home: &Home) -> Vec<Finding> {
+pub(crate) async fn check_backend(home: &Home) -> Vec<Finding> {
     let options = match read_options(&home.config) {
         Ok(options) => options,
         Err(error) => {

@@ -28,12 +28,12 @@ struct Lag {
 }
 
 /// Returns None if the node does not answer.
-pub async fn ask_upkeep(config: &Config) -> Option<BackupsView> {
+pub(crate) async fn ask_upkeep(config: &Config) -> Option<BackupsView> {
     let node = LocalNode::of(config)?;
     node.get(&format!("{}/v1/cluster/backups", node.urls[0])).await.ok()
 }
 
-pub fn check_node_backups(config: &Config, upkeep: Option<&BackupsView>) -> Vec<Finding> {
+pub(crate) fn check_node_backups(config: &Config, upkeep: Option<&BackupsView>) -> Vec<Finding> {
     const COMMAND: &str = "brigade ctl backup --copy";
     let Some((options, copies)) = config.backup.as_ref().zip(config.find_copies()) else {
         return vec![Finding::warning(TOPIC, "this node takes no backups", "set backup.dir: docs/operate/backups.md")];
@@ -75,7 +75,7 @@ fn check_lasting_backups(config: &Config, dir: &Path, upkeep: &BackupsView) -> O
         .then(|| Finding::warning(TOPIC, text, "delete each once you no longer need it, because it has guests' data"))
 }
 
-pub async fn check_backend_backups(options: &Options) -> Vec<Finding> {
+pub(crate) async fn check_backend_backups(options: &Options) -> Vec<Finding> {
     const COMMAND: &str = "brigade backend backup --copy";
     if options.is_postgres() {
         return vec![Finding::unchecked(

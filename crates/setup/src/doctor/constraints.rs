@@ -8,7 +8,7 @@ use brigade_net::tls::{CA, NODE};
 
 use super::Finding;
 
-pub fn warn_of_constraints(keys: &Path) {
+pub(crate) fn warn_of_constraints(keys: &Path) {
     if let Some(Finding { text, fix, .. }) = check_constraints(keys) {
         eprintln!("\nWarning: {text}.\nFix: {fix}.\n");
     }

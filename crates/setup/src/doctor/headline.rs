@@ -9,7 +9,7 @@ use super::Finding;
 use crate::local_node::LocalNode;
 
 /// Returns nothing if the node does not answer, which the check of its ports reports.
-pub async fn check_kitchen(config: &Config) -> Vec<Finding> {
+pub(crate) async fn check_kitchen(config: &Config) -> Vec<Finding> {
     let Some(node) = LocalNode::of(config) else { return Vec::new() };
     let health: KitchenHealth = node.get(&format!("{}/v1/problems", node.urls[0])).await.unwrap_or_default();
     // Other checks say more about the upkeep of this node and of the whole kitchen.

@@ -13,7 +13,7 @@ use super::Finding;
 /// A certificate that expires within this many days is reported.
 const DAYS_MIN: i64 = 60;
 
-pub fn check_keys(dir: &Path) -> Vec<Finding> {
+pub(crate) fn check_keys(dir: &Path) -> Vec<Finding> {
     let authorities =
         [(CA, CA_KEY, NODE), (PEERS_CA, PEERS_CA_KEY, PEER)].into_iter().filter(|(_, key, _)| dir.join(key).exists());
     let mut findings: Vec<Finding> = authorities.filter_map(|files| check_authority(dir, files)).collect();

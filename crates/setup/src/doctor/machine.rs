@@ -11,7 +11,7 @@ use brigade_net::tls::{CA_KEY, NODE_KEY, PEER_KEY, PEERS_CA_KEY};
 
 use super::Finding;
 
-pub fn check_machine(path: &Path) -> Vec<Finding> {
+pub(crate) fn check_machine(path: &Path) -> Vec<Finding> {
     let fix = format!("correct {}, and let the service's user read it and the files that it names", path.display());
     let config = match Config::read(path) {
         Ok(config) => config,
@@ -93,7 +93,7 @@ fn check_disk(config: &Config) -> Vec<Finding> {
 }
 
 /// Compares a round-trip time and a sync time, in milliseconds, with what the node's timers allow.
-pub fn judge_speed(
+pub(crate) fn judge_speed(
     config: &Config,
     topic: &'static str,
     text: String,

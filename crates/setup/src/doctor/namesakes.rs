@@ -12,7 +12,7 @@ use brigade_net::tls::{self, CA, Dialer};
 use super::Finding;
 
 /// Prints a warning if the network has another kitchen with the name of this new one.
-pub async fn warn_of_namesakes(config: &Config) {
+pub(crate) async fn warn_of_namesakes(config: &Config) {
     if let Some(Finding { text, fix, .. }) = check_namesakes(config, &[]).await {
         eprintln!("\nWarning: {text}.\nFix: {fix}.");
     }

@@ -38,7 +38,7 @@ struct Survey {
 }
 
 /// The result of connecting to a server's port.
-pub enum Probe {
+pub(crate) enum Probe {
     /// The response to `/readyz`.
     Answers(reqwest::Response),
     /// A server runs, but the TLS handshake has failed for this reason.
@@ -46,7 +46,7 @@ pub enum Probe {
     Silent,
 }
 
-pub async fn probe_server(at: SocketAddr, dialer: &Dialer) -> Probe {
+pub(crate) async fn probe_server(at: SocketAddr, dialer: &Dialer) -> Probe {
     let own = if at.ip().is_unspecified() { format!("127.0.0.1:{}", at.port()) } else { at.to_string() };
     match (get_readiness(dialer, &own).await, shake_hands(&own, dialer).await) {
         (Some(response), _) => Probe::Answers(response),
@@ -55,7 +55,7 @@ pub async fn probe_server(at: SocketAddr, dialer: &Dialer) -> Probe {
     }
 }
 
-pub async fn check_network(config: &Config, upkeep: Option<&BackupsView>) -> Vec<Finding> {
+pub(crate) async fn check_network(config: &Config, upkeep: Option<&BackupsView>) -> Vec<Finding> {
     if brigade_replica::is_removed(&config.data_dir) {
         let fix = "run `brigade reset`, and `brigade join` with a code from `brigade ctl invite node`";
         return vec![Finding::fault("node", "it has been removed from the kitchen", fix)];

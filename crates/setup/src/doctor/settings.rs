@@ -13,7 +13,7 @@ use super::Finding;
 const TOPIC: &str = "settings";
 
 /// `nodes` has the settings with which the nodes run. It is empty on a witness, whose token may not read them.
-pub fn compare_settings(config: &Config, nodes: &[NodeUpkeepView]) -> Vec<Finding> {
+pub(crate) fn compare_settings(config: &Config, nodes: &[NodeUpkeepView]) -> Vec<Finding> {
     let (known, silent): (Vec<_>, Vec<_>) = nodes.iter().filter(|node| !node.witness).partition(|node| node.responds);
     let keys: BTreeSet<&String> = known.iter().flat_map(|node| node.settings.keys()).collect();
     // One node is enough to postpone an upgrade.

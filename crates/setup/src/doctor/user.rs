@@ -13,7 +13,7 @@ use super::Finding;
 use crate::home::{Home, Server};
 
 /// Runs `check` in a thread that has given up root's rights. Other users run it as themselves.
-pub fn run_as_service(
+pub(crate) fn run_as_service(
     config: &Path,
     named: Option<String>,
     check: impl FnOnce() -> Vec<Finding> + Send,

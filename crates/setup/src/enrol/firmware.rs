@@ -15,21 +15,21 @@ use brigade_protocol::signature::PublicKey;
 use super::{Enrol, Failure, at};
 
 /// Name of the configuration file in the device's directory.
-pub const FILE: &str = "device.toml";
+pub(crate) const FILE: &str = "device.toml";
 
 /// Returns the path of a device's directory.
-pub fn folder(dir: &Path, id: &str) -> PathBuf {
+pub(crate) fn folder(dir: &Path, id: &str) -> PathBuf {
     dir.join("devices").join(id)
 }
 
 /// Returns the key in the device's configuration, if there is one.
-pub fn known_key(dir: &Path, id: &str) -> Option<String> {
+pub(crate) fn known_key(dir: &Path, id: &str) -> Option<String> {
     let line = Line::load(&folder(dir, id).join(FILE)).ok()?;
     line.devices.into_iter().find(|device| device.id.as_str() == id)?.key
 }
 
 /// Writes the device's directory. `ca` is the certificate (PEM) of the CA that signs the brokers' certificates.
-pub fn write(
+pub(crate) fn write(
     enrol: &Enrol,
     id: &str,
     config: &Config,

@@ -10,22 +10,22 @@ use brigade_protocol::signature::{PublicKey, SigningKey};
 use super::passwords::Passwords;
 use super::{Enrol, Failure, at};
 
-pub const SIGNING_KEY: &str = "nodes/signing-key";
+pub(crate) const SIGNING_KEY: &str = "nodes/signing-key";
 /// File that holds the previous signing key during a rotation. Devices continue to trust that key as long as this file exists.
 const OLD_SIGNING_KEY: &str = "nodes/signing-key.old";
 /// Password file for the broker user that all nodes share (`broker_user.name`).
-pub const SHARED_PASSWORD: &str = "controller-password";
+pub(crate) const SHARED_PASSWORD: &str = "controller-password";
 
 /// Returns the nodes' broker user names, each paired with the name of its password file. Every node gets its own user, even if the nodes
 /// currently share one. This lets an operator switch the nodes to separate users one at a time.
-pub fn list_users(config: &Config) -> Vec<(String, String)> {
+pub(crate) fn list_users(config: &Config) -> Vec<(String, String)> {
     let own = config.nodes.iter().map(|node| (BrokerUser::name_of(node.id), format!("nodes/password-{}", node.id)));
     own.chain(config.shared_broker_user().map(|user| (user.to_owned(), SHARED_PASSWORD.to_owned()))).collect()
 }
 
 /// Sets the nodes' broker passwords, and returns true if a new password was generated for `own_user`. `--rotate` affects only `own_user`.
 /// Passwords that were not set by this command are preserved.
-pub fn set_passwords(
+pub(crate) fn set_passwords(
     enrol: &Enrol,
     config: &Config,
     own_user: &str,
@@ -47,7 +47,7 @@ pub fn set_passwords(
 }
 
 /// Creates the signing key if it does not exist. Returns true if a key was created.
-pub fn create_signing_key(dir: &Path) -> Result<bool, Failure> {
+pub(crate) fn create_signing_key(dir: &Path) -> Result<bool, Failure> {
     let path = dir.join(SIGNING_KEY);
     match read_secret(&path)? {
         Some(_) => Ok(false),
@@ -56,7 +56,7 @@ pub fn create_signing_key(dir: &Path) -> Result<bool, Failure> {
 }
 
 /// Returns the public keys that devices must trust.
-pub fn read_public_keys(dir: &Path) -> Result<Vec<PublicKey>, Failure> {
+pub(crate) fn read_public_keys(dir: &Path) -> Result<Vec<PublicKey>, Failure> {
     let mut keys = Vec::new();
     for path in [SIGNING_KEY, OLD_SIGNING_KEY].map(|name| dir.join(name)) {
         let Some(text) = read_secret(&path)? else { continue };

@@ -27,7 +27,7 @@ pub fn rules(config: &Config) -> String {
 
 /// Returns the access rules for any nodes that are missing from the existing rules file. The `present` parameter contains the text of that
 /// file.
-pub fn missing_node_rules(config: &Config, present: &str) -> String {
+pub(crate) fn missing_node_rules(config: &Config, present: &str) -> String {
     let first = RULES.split(USER).nth(1).and_then(|section| section.split_once('\n'));
     let topics = first.expect("the example has a user").1.replace(KITCHEN, config.kitchen.as_str());
     let is_present = |user: &str| present.lines().any(|line| line.split_whitespace().eq(["user", user]));
@@ -36,13 +36,13 @@ pub fn missing_node_rules(config: &Config, present: &str) -> String {
 }
 
 /// Returns true if this mosquitto configuration binds client IDs to users.
-pub fn binds_client_ids(path: &Path) -> bool {
+pub(crate) fn binds_client_ids(path: &Path) -> bool {
     std::fs::read_to_string(path).is_ok_and(|text| text.contains(&format!("\n{BIND_CLIENT_IDS}")))
 }
 
 /// Generates the broker configuration, with file paths under `folder`. Each broker port gets a listener, and TLS listeners use the node's
 /// certificates.
-pub fn configuration(config: &Config, folder: &Path) -> String {
+pub(crate) fn configuration(config: &Config, folder: &Path) -> String {
     let common = CONFIGURATION.find(COMMON).map_or("", |at| &CONFIGURATION[at..]);
     let common = common.replace(FOLDER, &format!("{}/", folder.display()));
     let ports: BTreeSet<(&str, bool)> = config.brokers.iter().map(|url| port(url)).collect();

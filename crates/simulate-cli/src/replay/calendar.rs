@@ -21,7 +21,7 @@ pub enum Day {
 }
 
 impl Day {
-    pub const FRIDAY: Self = Self::Weekday(4);
+    pub(crate) const FRIDAY: Self = Self::Weekday(4);
 
     /// Returns the latest date in `days` that matches `self`. Each date is given with its number of pizzas.
     pub fn find(self, days: impl Iterator<Item = (Date, usize)>, today: Date) -> Option<Date> {
@@ -55,24 +55,24 @@ impl std::str::FromStr for Day {
 }
 
 /// Time zone of a kitchen, and the local time at which its business day begins.
-pub struct Calendar {
+pub(crate) struct Calendar {
     pub zone: TimeZone,
     pub day_start: Time,
 }
 
 impl Calendar {
     /// Returns the business day on which `wall_ms` falls. `wall_ms` is a Unix timestamp in milliseconds.
-    pub fn find_day(&self, wall_ms: u64) -> Date {
+    pub(crate) fn find_day(&self, wall_ms: u64) -> Date {
         let local = self.to_local(wall_ms);
         if local.time() < self.day_start { local.date().yesterday().unwrap_or(local.date()) } else { local.date() }
     }
 
-    pub fn today(&self) -> Date {
+    pub(crate) fn today(&self) -> Date {
         self.find_day(u64::try_from(Timestamp::now().as_millisecond()).unwrap_or(0))
     }
 
     /// Returns the local time of day, to the second.
-    pub fn find_time_of_day(&self, wall_ms: u64) -> Millis {
+    pub(crate) fn find_time_of_day(&self, wall_ms: u64) -> Millis {
         let local = self.to_local(wall_ms);
         (local.hour() as u64 * 3_600 + local.minute() as u64 * 60 + local.second() as u64) * 1_000
     }

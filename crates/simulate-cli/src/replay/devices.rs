@@ -8,7 +8,7 @@ use brigade_simulate::LinePlan;
 
 /// Response to `GET /v1/devices`.
 #[derive(Deserialize)]
-pub struct Devices {
+pub(crate) struct Devices {
     items: Vec<Device>,
 }
 
@@ -24,7 +24,7 @@ struct Device {
 impl Devices {
     /// Returns the line layout, without cameras. Returns None if a stage has no devices or the ovens are not all identical, because a
     /// layout can't describe such a line.
-    pub fn to_line(&self) -> Option<LinePlan> {
+    pub(crate) fn to_line(&self) -> Option<LinePlan> {
         let list = |kind: &'static str| {
             self.items.iter().filter(move |d| d.kind == kind && !["PENDING", "RETIRED"].contains(&d.standing.as_str()))
         };

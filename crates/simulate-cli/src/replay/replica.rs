@@ -46,7 +46,7 @@ struct Site {
 }
 
 /// Reads from the replica at `base`. Authenticates with the token in BRIGADE_TOKEN.
-pub async fn read(base: &str, named: Option<Menu>, args: &Args) -> Result<(Menu, Recording)> {
+pub(crate) async fn read(base: &str, named: Option<Menu>, args: &Args) -> Result<(Menu, Recording)> {
     let token = token::find(None, std::env::var("BRIGADE_TOKEN").ok())?;
     let replica = Replica::new(base, token.as_deref());
     let menu = match named {

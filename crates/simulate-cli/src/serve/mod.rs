@@ -33,7 +33,7 @@ use request::WhatIf;
 const BODY_MAX: usize = 2_048;
 
 /// Serves the page until the process receives SIGINT or SIGTERM.
-pub async fn run(port: u16, args: Args, scenario: Scenario) -> Result<()> {
+pub(crate) async fn run(port: u16, args: Args, scenario: Scenario) -> Result<()> {
     let router = router(Planner::new(args, scenario)?);
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await;
     let listener = listener.with_context(|| format!("can't listen on port {port} (--serve 0 picks a free port)"))?;

@@ -35,7 +35,7 @@ type Cache = BTreeMap<(Option<String>, u32, String), Summary>;
 #[error("the page simulates at most {PIZZAS_MAX} pizzas")]
 struct TooLarge;
 
-pub struct Planner {
+pub(crate) struct Planner {
     args: Args,
     scenario: Scenario,
     /// The lock is held throughout a simulation, so that requests do not compete for CPU time.
@@ -43,14 +43,14 @@ pub struct Planner {
 }
 
 impl Planner {
-    pub fn new(args: Args, scenario: Scenario) -> Result<Self> {
+    pub(crate) fn new(args: Args, scenario: Scenario) -> Result<Self> {
         let is_small = Counts::of(scenario.lines[0]).is_valid();
         ensure!(is_small, "the page supports at most {DEVICES_MAX} devices at each stage: use a smaller --line");
         Ok(Self { args, scenario, cache: Arc::default() })
     }
 
     /// Returns the options and initial values for the page's form.
-    pub fn describe_setup(&self) -> Value {
+    pub(crate) fn describe_setup(&self) -> Value {
         let file = self.scenario.orders.as_file();
         let in_file = file.iter().flat_map(|orders| orders.file.list_days()).rev().map(|(day, all)| (day, all.len()));
         let days = self.scenario.recording.iter().flat_map(|recording| recording.list_days()).chain(in_file);
@@ -67,7 +67,7 @@ impl Planner {
     }
 
     /// Starts processing a what-if request. Dropping the receiver cancels the work.
-    pub fn start(self: Arc<Self>, what_if: WhatIf) -> mpsc::Receiver<Value> {
+    pub(crate) fn start(self: Arc<Self>, what_if: WhatIf) -> mpsc::Receiver<Value> {
         // Progress messages are dropped if the page falls behind, so a short queue is enough.
         let (sender, receiver) = mpsc::channel(4);
         brigade_net::task::spawn_brief(async move {

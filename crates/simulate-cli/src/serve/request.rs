@@ -8,11 +8,11 @@ use brigade_simulate::compare::{Prices, Stage};
 use super::super::args::{DEMAND_PERCENT, without_duplicates};
 
 /// Maximum number of devices per stage. The more devices the line has, the longer it takes to simulate each pizza.
-pub const DEVICES_MAX: u32 = 24;
+pub(crate) const DEVICES_MAX: u32 = 24;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct WhatIf {
+pub(crate) struct WhatIf {
     /// Date, such as 2026-07-24. If None, the orders selected on the command line are used.
     pub day: Option<String>,
     pub demand_percent: u32,
@@ -27,24 +27,24 @@ pub struct WhatIf {
 /// Number of devices at each stage.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Counts {
+pub(crate) struct Counts {
     prep: u32,
     oven: u32,
     finish: u32,
 }
 
 impl Counts {
-    pub fn of(line: LinePlan) -> Self {
+    pub(crate) fn of(line: LinePlan) -> Self {
         Self { prep: line.before, oven: line.ovens, finish: line.after }
     }
 
-    pub fn is_valid(&self) -> bool {
+    pub(crate) fn is_valid(&self) -> bool {
         [self.prep, self.oven, self.finish].iter().all(|count| (1..=DEVICES_MAX).contains(count))
     }
 }
 
 impl WhatIf {
-    pub fn check(&self) -> Result<(), String> {
+    pub(crate) fn check(&self) -> Result<(), String> {
         if !self.today.is_valid() || !self.planned.is_valid() {
             return Err(format!("use 1 to {DEVICES_MAX} devices at each stage"));
         }
@@ -56,7 +56,7 @@ impl WhatIf {
 
     /// Returns the line layouts to compare: the existing layout, its variants, and the planned layout. Each variant adds one device to a
     /// different stage. The oven type and cameras are taken from `template`.
-    pub fn list_lines(&self, template: LinePlan) -> Vec<LinePlan> {
+    pub(crate) fn list_lines(&self, template: LinePlan) -> Vec<LinePlan> {
         let build =
             |counts: Counts| LinePlan { before: counts.prep, ovens: counts.oven, after: counts.finish, ..template };
         let today = build(self.today);

@@ -21,7 +21,7 @@ pub struct Prices {
 impl Prices {
     /// Returns the cost of the devices that must be bought to expand the layout `owned` to the layout `line`. Returns None if the price of
     /// any of those devices is unknown.
-    pub fn price_change(&self, owned: Option<LinePlan>, line: LinePlan) -> Option<f64> {
+    pub(crate) fn price_change(&self, owned: Option<LinePlan>, line: LinePlan) -> Option<f64> {
         self.prep.or(self.oven).or(self.finish)?;
         let price_stage = |(stage, price): (Stage, Option<f64>)| match stage.count_new(owned, line) {
             0 => Some(0.0),

@@ -50,7 +50,7 @@ impl Stage {
 
     /// Returns how many devices of this stage must be bought to upgrade from `owned` to `line`. If the oven type differs, all ovens must be
     /// replaced.
-    pub fn count_new(self, owned: Option<LinePlan>, line: LinePlan) -> u32 {
+    pub(crate) fn count_new(self, owned: Option<LinePlan>, line: LinePlan) -> u32 {
         let owned = owned.filter(|owned| self != Self::Oven || have_same_oven_type(*owned, line));
         self.count(line).saturating_sub(owned.map_or(0, |owned| self.count(owned)))
     }
@@ -61,7 +61,7 @@ fn have_same_oven_type(a: LinePlan, b: LinePlan) -> bool {
 }
 
 /// Returns the stages at which `line` has more devices than `owned`. Returns an empty list if the two lines differ in any other way.
-pub fn list_grown_stages(owned: LinePlan, line: LinePlan) -> Vec<Stage> {
+pub(crate) fn list_grown_stages(owned: LinePlan, line: LinePlan) -> Vec<Stage> {
     let keeps_all = Stage::ALL.iter().all(|stage| stage.count(line) >= stage.count(owned));
     let only_grows = keeps_all
         && owned.floor.or(line.floor).is_none()

@@ -29,7 +29,7 @@ enum Written {
 }
 
 /// Returns the sequence that fits the dates, which are given with their line numbers. None if no date depends on it.
-pub fn infer_order<'a>(dates: impl Iterator<Item = (usize, &'a str)>) -> Result<Option<DateOrder>, BadPlan> {
+pub(crate) fn infer_order<'a>(dates: impl Iterator<Item = (usize, &'a str)>) -> Result<Option<DateOrder>, BadPlan> {
     let find_unclear = |(line, text)| match split_date(text)? {
         Written::Unclear(numbers) => Some((line, text, numbers)),
         Written::Clear(_) => None,
@@ -54,7 +54,7 @@ pub fn infer_order<'a>(dates: impl Iterator<Item = (usize, &'a str)>) -> Result<
 }
 
 /// Parses a date, and returns its midnight in milliseconds since 1970.
-pub fn parse_date(text: &str, order: Option<DateOrder>) -> Result<Millis, String> {
+pub(crate) fn parse_date(text: &str, order: Option<DateOrder>) -> Result<Millis, String> {
     let invalid = || match text.parse::<f64>() {
         Ok(_) => format!("{text:?} is a number, not a date: format the column as a date, such as 2026-07-24"),
         Err(_) => format!("{text:?} is not a date: use a form such as 2026-07-24, or check --date-order"),
@@ -92,14 +92,14 @@ fn split_date(text: &str) -> Option<Written> {
 }
 
 /// Returns the midnight that begins `date`, in milliseconds since 1970.
-pub fn to_millis(date: Date) -> Result<Millis, String> {
+pub(crate) fn to_millis(date: Date) -> Result<Millis, String> {
     let is_plausible = (1971..3000).contains(&date.year());
     let ms = is_plausible.then(|| date.duration_since(EPOCH).as_millis() as Millis);
     ms.ok_or_else(|| format!("{date} is not the date of an order: use a year from 1971 to 2999"))
 }
 
 /// Returns the date of a time that is based on `to_millis`.
-pub fn to_date(ms: Millis) -> Date {
+pub(crate) fn to_date(ms: Millis) -> Date {
     EPOCH.saturating_add(SignedDuration::from_millis(ms as i64))
 }
 

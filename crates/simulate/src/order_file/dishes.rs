@@ -31,7 +31,7 @@ pub(super) struct Dishes<'a> {
 }
 
 impl<'a> Dishes<'a> {
-    pub fn new(menu: &'a [Recipe]) -> Self {
+    pub(crate) fn new(menu: &'a [Recipe]) -> Self {
         let titles = menu.iter().rev().map(|r| (fold_name(&r.title), r.id.clone()));
         // A renamed dish keeps its ID, so another dish's title prevails over it.
         let by_name = menu.iter().rev().map(|r| (fold_name(r.id.as_str()), r.id.clone())).chain(titles).collect();
@@ -41,7 +41,7 @@ impl<'a> Dishes<'a> {
     }
 
     /// Returns the recipe for a sale, and counts its pizzas.
-    pub fn find_recipe(&mut self, sale: &Sale) -> RecipeId {
+    pub(crate) fn find_recipe(&mut self, sale: &Sale) -> RecipeId {
         let key = (sale.dish.clone(), sale.size.clone());
         let id = self.found.get(&key).cloned().unwrap_or_else(|| self.match_dish(&sale.dish, &sale.size));
         self.found.entry(key).or_insert_with(|| id.clone());
@@ -73,7 +73,7 @@ impl<'a> Dishes<'a> {
     }
 
     /// Returns the notes about default times and sizes.
-    pub fn describe(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn describe(&self) -> impl Iterator<Item = String> {
         let sizes = list_some(self.untimed_sizes.iter().cloned());
         let sizes = format!("Sizes ({sizes}) do not change the times. For that, add a recipe such as funghi-large.");
         self.describe_added().into_iter().chain((!self.untimed_sizes.is_empty()).then_some(sizes))
@@ -93,7 +93,7 @@ impl<'a> Dishes<'a> {
         ))
     }
 
-    pub fn into_added(self) -> Vec<Recipe> {
+    pub(crate) fn into_added(self) -> Vec<Recipe> {
         self.added
     }
 }

@@ -21,7 +21,7 @@ const ORDER_SPAN_MS_MAX: Millis = HOUR_MS;
 /// Limits memory, which grows with the quantities and not only with the size of the file.
 const PIZZAS_MAX: usize = 5_000_000;
 
-pub fn read(table: &Table, menu: &[Recipe], options: &Options) -> Result<OrderFile, BadPlan> {
+pub(crate) fn read(table: &Table, menu: &[Recipe], options: &Options) -> Result<OrderFile, BadPlan> {
     table.check_header()?;
     let mut notes = vec![table.describe_columns()];
     let sales = read_sales(table, options, &mut notes)?;

@@ -9,7 +9,7 @@ const UNSORTED_MS_MAX: Millis = 2 * HOUR_MS;
 const USUAL_MS_MAX: Millis = HOUR_MS / 2;
 
 #[derive(Default)]
-pub struct Rollover {
+pub(crate) struct Rollover {
     last: Millis,
     /// Note about the first unusual step back.
     pub note: Option<String>,
@@ -17,7 +17,7 @@ pub struct Rollover {
 
 impl Rollover {
     /// Returns the time since the first midnight. A step back by more than 12 hours begins the next day.
-    pub fn place(&mut self, mut at: Millis, line: usize) -> Result<Millis, String> {
+    pub(crate) fn place(&mut self, mut at: Millis, line: usize) -> Result<Millis, String> {
         while at + DAY_MS / 2 < self.last {
             at += DAY_MS;
         }

@@ -24,7 +24,7 @@ const ROUNDING: i64 = 50;
 const TOTALS: [&str; 7] = ["total", "totals", "subtotal", "grandtotal", "sum", "summe", "gesamt"];
 
 /// One row: a number of equal pizzas.
-pub struct Sale {
+pub(crate) struct Sale {
     pub line: usize,
     pub order: String,
     /// Date as written. Empty if the file has no dates.
@@ -55,7 +55,7 @@ struct Reader<'a> {
 }
 
 /// Returns the sales, and adds a note for each kind of row that was left out.
-pub fn read_sales(
+pub(crate) fn read_sales(
     table: &Table,
     Options { ignored, sides, .. }: &Options,
     notes: &mut Vec<String>,

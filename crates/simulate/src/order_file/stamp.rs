@@ -7,20 +7,20 @@ use brigade_kitchen::Millis;
 
 /// A time of day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Time {
+pub(crate) struct Time {
     pub ms: Millis,
     /// Offset from UTC, if the cell has one.
     pub offset: Option<Offset>,
 }
 
 /// Returns the date and the time in a cell. The time begins with the digits before the first colon. None if there is no colon.
-pub fn split_stamp(cell: &str) -> Option<(&str, &str)> {
+pub(crate) fn split_stamp(cell: &str) -> Option<(&str, &str)> {
     let date = cell[..cell.find(':')?].trim_end_matches(|c: char| c.is_ascii_digit());
     Some((date.trim_end_matches([' ', ',', 'T']), &cell[date.len()..]))
 }
 
 /// Parses `19:05`, `19:05:30.250`, `7:05 PM`, `7pm`, `19:05Z` or `19:05+02:00`.
-pub fn parse_time(text: &str) -> Result<Time, String> {
+pub(crate) fn parse_time(text: &str) -> Result<Time, String> {
     let lower = text.to_lowercase().replace("a.m.", "am").replace("p.m.", "pm");
     let (digits, suffix) = lower.split_at(lower.find(|c: char| !"0123456789:.,".contains(c)).unwrap_or(lower.len()));
     parse_parts(digits, suffix.trim()).ok_or_else(|| match digits.contains(':') || digits.is_empty() {

@@ -8,25 +8,25 @@ use super::dishes::{clean_name, fold_name};
 
 const SEPARATORS: [u8; 4] = *b",;\t|";
 /// Number of rows in which the header is expected. Titles and export details may precede it.
-pub const HEADER_ROWS_MAX: usize = 50;
+pub(crate) const HEADER_ROWS_MAX: usize = 50;
 /// Number of rows from which the form of numbers is taken.
 const SAMPLED_ROWS: usize = 200;
 
-pub struct Table<'a> {
+pub(crate) struct Table<'a> {
     text: &'a str,
     separator: u8,
     pub header: Row,
     layout: Layout,
 }
 
-pub struct Row {
+pub(crate) struct Row {
     /// Number of the line on which the row begins.
     pub line: usize,
     pub cells: Vec<String>,
 }
 
 /// Returns the table below the row that looks most like a header.
-pub fn find<'a>(text: &'a str, columns: &Columns) -> Result<Table<'a>, BadPlan> {
+pub(crate) fn find<'a>(text: &'a str, columns: &Columns) -> Result<Table<'a>, BadPlan> {
     let list_candidates = |separator| {
         let rows = split_rows(text, separator).take(HEADER_ROWS_MAX).filter(|row| !is_comment(text, row));
         rows.map(move |header| Table { text, separator, layout: columns.recognise(&header.cells), header })
@@ -74,7 +74,7 @@ impl Row {
 
 impl Table<'_> {
     /// Returns the rows below the header. Omits repeated headers, which remain when exports are joined.
-    pub fn list_rows(&self) -> impl Iterator<Item = Row> {
+    pub(crate) fn list_rows(&self) -> impl Iterator<Item = Row> {
         split_rows(self.text, self.separator)
             .filter(|row| row.line > self.header.line && row.cells != self.header.cells)
     }
@@ -83,22 +83,22 @@ impl Table<'_> {
         self.layout.iter().filter(|(role, _)| !role.is_money())
     }
 
-    pub fn has_column(&self, role: Role) -> bool {
+    pub(crate) fn has_column(&self, role: Role) -> bool {
         self.layout.contains_key(&role)
     }
 
     /// Returns a cell, or an empty string if the row or the table lacks it.
-    pub fn read_cell<'r>(&self, row: &'r Row, role: Role) -> &'r str {
+    pub(crate) fn read_cell<'r>(&self, row: &'r Row, role: Role) -> &'r str {
         self.layout.get(&role).and_then(|column| row.cells.get(*column)).map_or("", String::as_str)
     }
 
-    pub fn read_receipt_type<'r>(&self, row: &'r Row) -> &'r str {
+    pub(crate) fn read_receipt_type<'r>(&self, row: &'r Row) -> &'r str {
         let column = self.header.cells.iter().position(|name| name.eq_ignore_ascii_case("receipt type"));
         column.and_then(|column| row.cells.get(column)).map_or("", String::as_str)
     }
 
     /// Returns the decimal mark of the prices in the first rows, if they agree. Loyverse writes each quantity with three decimals.
-    pub fn find_decimal_mark(&self) -> Option<char> {
+    pub(crate) fn find_decimal_mark(&self) -> Option<char> {
         let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
         let rows: Vec<Row> = self.list_rows().take(SAMPLED_ROWS).collect();
         let is_used = |mark: &char| {
@@ -120,7 +120,7 @@ impl Table<'_> {
     }
 
     /// Rejects a row whose cells may have shifted, or which swallowed the rows after it.
-    pub fn check_row(&self, row: &Row) -> Result<(), String> {
+    pub(crate) fn check_row(&self, row: &Row) -> Result<(), String> {
         let (width, separator) = (self.header.cells.len(), char::from(self.separator));
         let is_row = |line: &str| line.matches(separator).count() + 1 >= width;
         if row.cells.iter().any(|cell| cell.lines().skip(1).any(is_row)) {
@@ -135,7 +135,7 @@ impl Table<'_> {
     }
 
     /// Rejects a header in which a column that is needed has a namesake.
-    pub fn check_header(&self) -> Result<(), BadPlan> {
+    pub(crate) fn check_header(&self) -> Result<(), BadPlan> {
         let names = &self.header.cells;
         let is_repeated = |name: &&String| names.iter().filter(|other| fold_name(other) == fold_name(name)).count() > 1;
         let repeated = self.list_needed().map(|(_, column)| &names[*column]).find(is_repeated);
@@ -144,7 +144,7 @@ impl Table<'_> {
     }
 
     /// Returns a sentence that names the column for each role, in the form of `--columns`.
-    pub fn describe_columns(&self) -> String {
+    pub(crate) fn describe_columns(&self) -> String {
         let describe = |(role, n): (&Role, &usize)| format!("{}={}", role.as_str(), clean_name(&self.header.cells[*n]));
         format!("Columns: {}.", self.list_needed().map(describe).collect::<Vec<_>>().join(", "))
     }

@@ -10,7 +10,7 @@ use super::super::world::create_machines;
 use super::{COLOURS, FAILED, LEFT, ROW, Scale, TOP, clock, cross, escaped, line, text};
 
 /// A lane of a device.
-pub struct Row {
+pub(crate) struct Row {
     device: String,
     lane: u8,
     name: String,
@@ -19,7 +19,7 @@ pub struct Row {
 }
 
 /// Returns all lanes, including unused ones, because the chart should also show idle devices.
-pub fn rows(plan: &Plan) -> Vec<Row> {
+pub(crate) fn rows(plan: &Plan) -> Vec<Row> {
     let mut rows = Vec::new();
     let mut previous = None;
     for machine in create_machines(plan) {
@@ -45,7 +45,7 @@ fn name_kind(kind: DeviceKind) -> &'static str {
 }
 
 /// Draws the rows and all tasks.
-pub fn draw(rows: &[Row], outcome: &Outcome, scale: Scale) -> String {
+pub(crate) fn draw(rows: &[Row], outcome: &Outcome, scale: Scale) -> String {
     let mut drawn = String::new();
     let mut tops = BTreeMap::new();
     for (n, row) in rows.iter().enumerate() {

@@ -11,7 +11,7 @@ const SPREAD: &str = "#4e79a7";
 const PROMISE: &str = "#7a7a7a";
 
 /// Draws the chart below `top`.
-pub fn draw(outcome: &Outcome, scale: Scale, top: f64) -> String {
+pub(crate) fn draw(outcome: &Outcome, scale: Scale, top: f64) -> String {
     let ready: Vec<(&OrderResult, Millis)> =
         outcome.order_results.iter().filter_map(|o| Some((o, o.ready_at?))).collect();
     let slowest = ready.iter().map(|(o, at)| at - o.placed_at).max().unwrap_or(0);

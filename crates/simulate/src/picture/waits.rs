@@ -12,7 +12,7 @@ const LEFT: f64 = MARGIN + 76.0;
 const HEIGHT: f64 = 190.0;
 
 /// Draws the chart below `y`, and advances `y`. Draws nothing if all orders arrive at about the same time.
-pub fn draw(comparison: &Comparison, y: &mut f64) -> String {
+pub(crate) fn draw(comparison: &Comparison, y: &mut f64) -> String {
     *y += 12.0;
     if comparison.lines[0].waits.len() < 2 {
         return String::new();

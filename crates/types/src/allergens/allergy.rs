@@ -97,15 +97,9 @@ impl Allergy {
     }
 
     /// Returns true if it has anything that rules version 10 lacks.
-    pub fn has_later_parts(&self) -> bool {
+    pub(crate) fn has_later_parts(&self) -> bool {
         let has_texts = !self.unread.is_empty() || !self.staff_notes.is_empty() || self.has_settled_words();
         has_texts || !self.exemptions.is_unused() || !self.received.is_empty()
-    }
-
-    /// Returns the parts that rules version 10 knows.
-    pub fn without_later_parts(mut self) -> Self {
-        self.accepted.retain(|decision| decision.words.is_empty());
-        Self { avoid: self.avoid, accepted: self.accepted, ..Self::default() }
     }
 
     /// Returns true if the guest's words may be about an allergy, even after a person has read them.

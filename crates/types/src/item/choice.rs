@@ -45,7 +45,7 @@ pub struct Quantity {
 
 impl Choice {
     /// Returns the total amount of this option, in quarter portions. An option that covers only half of the pizza counts for half as much.
-    pub fn count_quarters(&self) -> u64 {
+    pub(crate) fn count_quarters(&self) -> u64 {
         u64::from(self.quantity.halves) * if self.part == Part::Whole { 2 } else { 1 }
     }
 

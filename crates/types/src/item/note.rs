@@ -6,7 +6,7 @@ use crate::text::validate_text;
 /// Maximum length of a note. Square allows 2,000 characters for an item, to which the guest's answers to questions are added.
 pub const NOTE_CHARS_MAX: usize = 3_000;
 /// Maximum size of a note as JSON in an instruction. Before rules version 8, no note was larger.
-pub const NOTE_BYTES_MAX: usize = 500;
+pub(crate) const NOTE_BYTES_MAX: usize = 500;
 
 /// Rejects a note that is too long or contains control characters.
 pub fn check_note(note: &str) -> Result<(), String> {

@@ -33,7 +33,7 @@ struct State {
 pub(super) struct WatchedBody(Incoming, KeepAlive);
 
 impl KeepAlive {
-    pub fn watch_body(&self, body: Incoming) -> WatchedBody {
+    pub(crate) fn watch_body(&self, body: Incoming) -> WatchedBody {
         self.0.is_body_read.store(body.is_end_stream(), Relaxed);
         WatchedBody(body, self.clone())
     }
@@ -42,7 +42,7 @@ impl KeepAlive {
     ///
     /// hyper skips such a body if all of it has arrived, and ends the connection otherwise. It can only announce that with `Connection: close`
     /// if it decides first. A client that is not told would send its next request over the same connection, and lose it.
-    pub async fn settle_response(self, response: Response) -> Response {
+    pub(crate) async fn settle_response(self, response: Response) -> Response {
         self.0.stays_connected.store(response.extensions().get::<StayConnected>().is_some(), Relaxed);
         if !self.0.is_body_read.load(Relaxed) {
             tokio::task::yield_now().await;

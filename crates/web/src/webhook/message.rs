@@ -11,7 +11,7 @@ use brigade_types::webhook::{Delivery, Notice, Secret};
 
 use super::services::{Service, escape_entities};
 
-pub fn build_message(delivery: &Delivery) -> WebhookMessage {
+pub(crate) fn build_message(delivery: &Delivery) -> WebhookMessage {
     let Notice { order, status, wall, reason, kitchen, display_number, reference } = delivery.notice.clone();
     WebhookMessage {
         r#type: if delivery.notice.is_alert() { status.clone() } else { format!("order.{}", status.to_lowercase()) },
@@ -37,7 +37,7 @@ pub(super) fn format_body(delivery: &Delivery, service: Option<Service>) -> serd
 
 /// Returns the `webhook-id` header, which is the same for every attempt. The delivery number alone can't serve as the ID, because the same
 /// number can occur in another kitchen, or be reused after a restore.
-pub fn identify_message(Delivery { number, notice, .. }: &Delivery) -> String {
+pub(crate) fn identify_message(Delivery { number, notice, .. }: &Delivery) -> String {
     // An alert gets its number only after it has been sent.
     let key = if notice.is_alert() { format!("{:?} {:?}", notice.kitchen, notice.reason) } else { number.to_string() };
     format!("msg_{}", &brigade_net::secret::digest(&format!("{key} {} {}", notice.wall, notice.order))[..32])
@@ -50,6 +50,6 @@ pub fn sign_message(secret: &Secret, id: &str, timestamp_s: u64, body: &str) -> 
     format!("v1,{}", BASE64_STANDARD.encode(mac.finalize().into_bytes()))
 }
 
-pub fn format_secret(secret: &Secret) -> String {
+pub(crate) fn format_secret(secret: &Secret) -> String {
     format!("whsec_{}", BASE64_STANDARD.encode(secret.0))
 }

@@ -28,7 +28,7 @@ impl Service {
     const ALL: [Self; 6] = [Self::Slack, Self::Mattermost, Self::GoogleChat, Self::Teams, Self::Discord, Self::Ntfy];
 
     /// Returns None if the URL names no service.
-    pub fn find(url: &Url) -> Result<Option<Self>, String> {
+    pub(crate) fn find(url: &Url) -> Result<Option<Self>, String> {
         let Some(name) = url.fragment().and_then(|text| text.strip_prefix(SERVICE_PREFIX)) else { return Ok(None) };
         let at = SERVICES.iter().position(|known| *known == name);
         let at = at.ok_or_else(|| format!("url: unknown service: use one of {}", SERVICES.join(", ")))?;
@@ -36,17 +36,17 @@ impl Service {
     }
 
     /// Without `wait`, Discord reports no error for a message that it has failed to save.
-    pub fn complete_url(self, url: &mut Url) {
+    pub(crate) fn complete_url(self, url: &mut Url) {
         if self == Self::Discord && url.query_pairs().all(|(name, _)| name != "wait") {
             url.query_pairs_mut().append_pair("wait", "true");
         }
     }
 
-    pub fn name_content_type(self) -> &'static str {
+    pub(crate) fn name_content_type(self) -> &'static str {
         if self == Self::Ntfy { "text/plain; charset=utf-8" } else { "application/json" }
     }
 
-    pub fn format_body(self, text: &str) -> String {
+    pub(crate) fn format_body(self, text: &str) -> String {
         let mut text = match self {
             Self::Slack => escape_entities(text),
             // Mattermost also reads Slack's links, and has no way to switch mentions off.

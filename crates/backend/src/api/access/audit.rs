@@ -5,7 +5,7 @@ use axum::extract::State;
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-pub use brigade_api::backend::audit::{AuditOutcomeWord, AuditPage, AuditView};
+pub(crate) use brigade_api::backend::audit::{AuditOutcomeWord, AuditPage, AuditView};
 use brigade_api::fields::Extensible::Known;
 use brigade_api::{Moment, rfc3339};
 use brigade_web::page_limit;
@@ -20,7 +20,7 @@ use crate::api::problems::Problem;
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub struct AuditQuery {
+pub(crate) struct AuditQuery {
     /// Only requests by this actor: the name of a token, or the complete `actor` of a record.
     #[serde(default)]
     actor: String,
@@ -76,7 +76,7 @@ fn describe_record(row: AuditRow) -> AuditView {
     params(AuditQuery),
     responses((status = 200, body = AuditPage)),
 )]
-pub async fn list(
+pub(crate) async fn list(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Query(query): Query<AuditQuery>,

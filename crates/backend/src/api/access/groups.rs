@@ -45,7 +45,7 @@ const FILTERED: [&str; 23] = [
 ];
 
 /// Refuses an operation that the caller's token does not allow because it is limited to a group.
-pub async fn check_operation(caller: &Caller, action: &str, parts: &mut Parts) -> Result<(), Problem> {
+pub(crate) async fn check_operation(caller: &Caller, action: &str, parts: &mut Parts) -> Result<(), Problem> {
     let Some(group) = caller.group() else { return Ok(()) };
     if ON_ONE_KITCHEN.contains(&action) {
         return check_kitchen(caller, brigade_web::extract::id(parts, &()).await.ok().as_ref());
@@ -55,7 +55,7 @@ pub async fn check_operation(caller: &Caller, action: &str, parts: &mut Parts) -
 }
 
 /// Fails if the caller's token is limited to a group, and the request does not name one of the group's kitchens.
-pub fn check_kitchen(caller: &Caller, kitchen: Option<&Id>) -> Result<(), Problem> {
+pub(crate) fn check_kitchen(caller: &Caller, kitchen: Option<&Id>) -> Result<(), Problem> {
     match caller.group().filter(|_| !kitchen.is_some_and(|kitchen| caller.covers(kitchen))) {
         Some(group) => Err(Problem::new(
             Kind::Forbidden,

@@ -21,7 +21,7 @@ use super::requester::{Actions, add_word, describe_request, read_word};
 use crate::api::problems::{Kind, Problem};
 
 /// Authenticates the request, and passes the `Caller` to the handler. For a write request, also passes the request's `AuditEntry`.
-pub async fn guard(
+pub(crate) async fn guard(
     State((backend, actions)): State<(Backend, Arc<Actions>)>,
     route: MatchedPath,
     request: Request,
@@ -77,7 +77,7 @@ async fn admit(backend: &Backend, parts: &Parts, found: Option<Caller>) -> Resul
 }
 
 /// Fails if the token has expired or been revoked since the request began.
-pub async fn check_again(backend: &Backend, caller: &Caller) -> Result<(), Problem> {
+pub(crate) async fn check_again(backend: &Backend, caller: &Caller) -> Result<(), Problem> {
     if backend.tokens.is_still_valid(caller).await? { Ok(()) } else { Err(Denial::Unauthenticated.into()) }
 }
 

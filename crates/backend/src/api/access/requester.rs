@@ -17,14 +17,14 @@ use brigade_types::text::{clean_line, is_control};
 use crate::api::extract::key_of;
 use crate::api::problems::{Kind, Problem};
 
-pub use brigade_api::backend::audit::Word;
+pub(crate) use brigade_api::backend::audit::Word;
 
-pub fn read_word(headers: &HeaderMap) -> Word {
+pub(crate) fn read_word(headers: &HeaderMap) -> Word {
     let read = |name| headers.get(name).map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned());
     Word { actor: read("brigade-actor"), reason: read("brigade-reason") }
 }
 
-pub fn add_word(word: Word, entry: &mut AuditEntry) -> Result<(), Problem> {
+pub(crate) fn add_word(word: Word, entry: &mut AuditEntry) -> Result<(), Problem> {
     if let Some(actor) = check_text("actor", word.actor.as_deref().map(clean_line), 100)? {
         entry.actor = format_actor(&entry.name, Some(&actor));
     }
@@ -46,12 +46,12 @@ fn check_text(name: &str, text: Option<String>, characters_max: usize) -> Result
 }
 
 /// The operations for each route. They are taken from the OpenAPI description, so new routes are audited automatically.
-pub struct Actions(HashMap<String, Vec<(Method, String)>>);
+pub(crate) struct Actions(HashMap<String, Vec<(Method, String)>>);
 
 impl Actions {
     /// Looks up the ID of each operation of `outline` in the OpenAPI document. Panics if one is missing, because `guard` would let its
     /// requests pass.
-    pub fn read(document: &[u8], outline: &OpenApi) -> Self {
+    pub(crate) fn read(document: &[u8], outline: &OpenApi) -> Self {
         let document: Value = serde_json::from_slice(document).expect("a test has generated the document");
         let mut actions = HashMap::<_, Vec<_>>::new();
         for (route, item) in &outline.paths.paths {
@@ -73,7 +73,7 @@ impl Actions {
     }
 
     /// Returns the action name for the audit log, which is the route's operation ID. Equivalent routes share one action name.
-    pub fn find(&self, method: &Method, route: &str) -> Option<&str> {
+    pub(crate) fn find(&self, method: &Method, route: &str) -> Option<&str> {
         let method = if method == Method::HEAD { &Method::GET } else { method };
         let (_, id) = self.0.get(route)?.iter().find(|(known, _)| known == method)?;
         Some(match id.as_str() {
@@ -84,7 +84,7 @@ impl Actions {
     }
 }
 
-pub async fn describe_request(caller: &Caller, action: &str, parts: &mut Parts) -> AuditEntry {
+pub(crate) async fn describe_request(caller: &Caller, action: &str, parts: &mut Parts) -> AuditEntry {
     // Decode the ID. Otherwise, a caller could use percent-encoding to hide the record from audit log searches.
     let id = match parts.uri.path() {
         "/v1/orders" | "/v1/tokens" => key_of(&parts.headers).map(|id| id.to_string()).unwrap_or_default(),

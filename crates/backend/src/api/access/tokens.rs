@@ -5,7 +5,7 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 use axum::{Extension, Json as JsonBody};
 
-pub use brigade_api::backend::token::{AddedView, NewTokenBody, TokenRoleWord, TokenView, Tokens};
+pub(crate) use brigade_api::backend::token::{AddedView, NewTokenBody, TokenRoleWord, TokenView, Tokens};
 use brigade_api::fields::Extensible::Known;
 use brigade_api::rfc3339;
 use brigade_net::clock::wall_ms;
@@ -45,7 +45,7 @@ pub fn describe_tokens(rows: Vec<TokenRow>) -> Tokens {
     tag = "access",
     responses((status = 200, body = Tokens)),
 )]
-pub async fn list(State(backend): State<Backend>, Operator(_): Operator) -> Result<JsonBody<Tokens>, Problem> {
+pub(crate) async fn list(State(backend): State<Backend>, Operator(_): Operator) -> Result<JsonBody<Tokens>, Problem> {
     Ok(JsonBody(describe_tokens(backend.store().tokens().await?)))
 }
 
@@ -63,7 +63,7 @@ pub async fn list(State(backend): State<Backend>, Operator(_): Operator) -> Resu
     ),
     extensions(("x-problems" = json!([Kind::MissingIdempotencyKey, Kind::BadId, Kind::IdempotencyKeyReused]))),
 )]
-pub async fn add(
+pub(crate) async fn add(
     State(backend): State<Backend>,
     Operator(operator): Operator,
     Extension(entry): Extension<AuditEntry>,
@@ -90,7 +90,7 @@ pub async fn add(
     responses((status = 200, body = TokenView)),
     extensions(("x-problems" = json!([Kind::UnknownToken]))),
 )]
-pub async fn revoke(
+pub(crate) async fn revoke(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Extension(entry): Extension<AuditEntry>,

@@ -26,7 +26,7 @@ use crate::api::problems::{Kind, Problem};
     tag = "webhooks",
     responses((status = 200, body = Webhooks)),
 )]
-pub async fn list(State(backend): State<Backend>, Operator(_): Operator) -> Result<JsonBody<Webhooks>, Problem> {
+pub(crate) async fn list(State(backend): State<Backend>, Operator(_): Operator) -> Result<JsonBody<Webhooks>, Problem> {
     let mut items = Vec::new();
     for webhook in backend.store().list_webhooks().await? {
         items.push(describe_webhook(&backend, &webhook, None).await?);
@@ -50,7 +50,7 @@ pub async fn list(State(backend): State<Backend>, Operator(_): Operator) -> Resu
     ),
     extensions(("x-problems" = json!([Kind::WebhookTarget, Kind::UnknownWebhook]))),
 )]
-pub async fn put(
+pub(crate) async fn put(
     State(backend): State<Backend>,
     Operator(operator): Operator,
     Extension(entry): Extension<AuditEntry>,
@@ -92,7 +92,7 @@ pub async fn put(
     responses((status = 200, body = WebhookView)),
     extensions(("x-problems" = json!([Kind::UnknownWebhook]))),
 )]
-pub async fn remove(
+pub(crate) async fn remove(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Extension(entry): Extension<AuditEntry>,
@@ -114,7 +114,10 @@ pub async fn remove(
     responses((status = 200, body = Webhooks)),
     extensions(("x-problems" = json!([Kind::UnknownWebhook, Kind::WebhookTarget]))),
 )]
-pub async fn test_alerts(State(backend): State<Backend>, Operator(_): Operator) -> Result<JsonBody<Webhooks>, Problem> {
+pub(crate) async fn test_alerts(
+    State(backend): State<Backend>,
+    Operator(_): Operator,
+) -> Result<JsonBody<Webhooks>, Problem> {
     let receivers = crate::health::alerts::list_receivers(backend.store()).await?;
     if receivers.is_empty() {
         let detail = "no webhook receives alerts: add one with `brigade ctl webhooks put ID URL --alerts`";
@@ -140,7 +143,7 @@ pub async fn test_alerts(State(backend): State<Backend>, Operator(_): Operator) 
     responses((status = 200, body = WebhookDeliveries)),
     extensions(("x-problems" = json!([Kind::UnknownWebhook]))),
 )]
-pub async fn list_deliveries(
+pub(crate) async fn list_deliveries(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Id(id): Id<IdText>,
@@ -163,7 +166,7 @@ pub async fn list_deliveries(
     responses((status = 200, body = WebhookView)),
     extensions(("x-problems" = json!([Kind::UnknownWebhook, Kind::UnknownDelivery]))),
 )]
-pub async fn redeliver(
+pub(crate) async fn redeliver(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Extension(entry): Extension<AuditEntry>,

@@ -29,7 +29,7 @@ const STALLED_CALLS: u64 = 3;
     responses((status = 200, body = String, content_type = "text/plain")),
     extensions(("x-problems" = json!([Kind::Stalled]))),
 )]
-pub async fn livez(State(backend): State<Backend>) -> Result<&'static str, Problem> {
+pub(crate) async fn livez(State(backend): State<Backend>) -> Result<&'static str, Problem> {
     if let Some(failure) = brigade_net::task::find_failure() {
         return Err(Problem::new(Kind::Stalled, format!("{failure}: restart this instance")));
     }
@@ -51,7 +51,7 @@ fn check_tasks(backend: &Backend, calls: u64) -> Result<(), Problem> {
     responses((status = 200, body = String, content_type = "text/plain")),
     extensions(("x-problems" = json!([Kind::Storage, Kind::Stalled]))),
 )]
-pub async fn readyz(State(backend): State<Backend>) -> Result<&'static str, Problem> {
+pub(crate) async fn readyz(State(backend): State<Backend>) -> Result<&'static str, Problem> {
     if let Err(error) = backend.store().check_health().await {
         tracing::warn!(%error, "The backend is not ready: {}", error.explain());
         return Err(Problem::new(Kind::Storage, "the database is not responding, or is read-only: see the log"));
@@ -61,7 +61,7 @@ pub async fn readyz(State(backend): State<Backend>) -> Result<&'static str, Prob
 
 /// `POST /v1/ticks`: does the periodic work once. A scheduler calls this for a serverless backend.
 #[utoipa::path(post, path = "/v1/ticks", operation_id = "tick", tag = "operation", responses((status = 204)))]
-pub async fn tick(State(backend): State<Backend>, Operator(_): Operator) -> Result<StatusCode, Problem> {
+pub(crate) async fn tick(State(backend): State<Backend>, Operator(_): Operator) -> Result<StatusCode, Problem> {
     backend.serverless.tick().await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -76,7 +76,7 @@ pub async fn tick(State(backend): State<Backend>, Operator(_): Operator) -> Resu
     responses((status = 200, body = String, content_type = "text/plain")),
     extensions(("x-problems" = json!([Kind::Storage]))),
 )]
-pub async fn metrics(State(backend): State<Backend>) -> Result<impl IntoResponse, Problem> {
+pub(crate) async fn metrics(State(backend): State<Backend>) -> Result<impl IntoResponse, Problem> {
     if backend.options().serverless {
         backend.serverless.catch_up().await?;
     }
@@ -107,6 +107,6 @@ fn count_kitchens_by_state(backend: &Backend) -> std::collections::BTreeMap<Stri
 }
 
 /// `GET /openapi.json`: returns the OpenAPI description of this API.
-pub async fn openapi(json: Bytes) -> impl IntoResponse {
+pub(crate) async fn openapi(json: Bytes) -> impl IntoResponse {
     ([(header::CONTENT_TYPE, "application/json")], json)
 }

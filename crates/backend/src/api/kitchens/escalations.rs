@@ -26,7 +26,7 @@ const LIMIT: usize = 200;
 /// Query parameters, such as `?kitchen=k1&open=true`. Others are ignored, as they were by earlier releases.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub struct EscalationQuery {
+pub(crate) struct EscalationQuery {
     /// Only this kitchen's escalations.
     kitchen: Option<protocol::Id>,
     /// Only escalations that have not been acknowledged.
@@ -46,7 +46,7 @@ pub struct EscalationQuery {
     params(EscalationQuery),
     responses((status = 200, body = Items<EscalationView>)),
 )]
-pub async fn list(
+pub(crate) async fn list(
     State(backend): State<Backend>,
     Operator(operator): Operator,
     Query(query): Query<EscalationQuery>,
@@ -69,7 +69,7 @@ pub async fn list(
     responses((status = 200, body = EscalationView)),
     extensions(("x-problems" = json!([Kind::UnknownEscalation]))),
 )]
-pub async fn acknowledge(
+pub(crate) async fn acknowledge(
     State(backend): State<Backend>,
     Operator(operator): Operator,
     Extension(mut entry): Extension<AuditEntry>,

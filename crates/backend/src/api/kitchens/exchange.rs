@@ -21,7 +21,7 @@ use crate::api::problems::{Kind, Problem};
 #[derive(Clone, Copy, Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub struct ExchangeQuery {
+pub(crate) struct ExchangeQuery {
     /// Maximum time to wait for instructions, in milliseconds. The backend waits at most 30000 ms, or less if the lease is short.
     #[serde(default)]
     wait_ms: u64,
@@ -38,7 +38,7 @@ pub struct ExchangeQuery {
     responses((status = 200, body = ExchangeAnswer, description = "The backend's answer. See docs/orders/exchange.md.")),
     extensions(("x-problems" = json!([Kind::UnknownKitchen]))),
 )]
-pub async fn exchange(
+pub(crate) async fn exchange(
     State(backend): State<Backend>,
     caller: Caller,
     Id(kitchen): Id<protocol::Id>,

@@ -26,7 +26,7 @@ use super::problems::{Kind, Problem};
 use super::views::{KitchenView, describe_kitchen};
 
 /// A registration, together with the fields that it sets or removes. `NewKitchen` alone can't tell null from an omitted field.
-pub struct Registering(NewKitchen, KitchenChanges);
+pub(crate) struct Registering(NewKitchen, KitchenChanges);
 
 impl<'de> Deserialize<'de> for Registering {
     fn deserialize<D: Deserializer<'de>>(input: D) -> Result<Self, D::Error> {
@@ -59,7 +59,7 @@ impl<'de> Deserialize<'de> for Registering {
         (status = 200, body = KitchenView),
     ),
 )]
-pub async fn put(
+pub(crate) async fn put(
     State(backend): State<Backend>,
     Operator(operator): Operator,
     Extension(entry): Extension<AuditEntry>,
@@ -109,7 +109,7 @@ fn check_connection(new: &NewKitchen) -> Result<(), FieldError> {
     responses((status = 200, body = KitchenView)),
     extensions(("x-problems" = json!([Kind::UnknownKitchen]))),
 )]
-pub async fn change(
+pub(crate) async fn change(
     State(backend): State<Backend>,
     Operator(operator): Operator,
     Extension(entry): Extension<AuditEntry>,
@@ -133,7 +133,7 @@ pub async fn change(
     responses((status = 200, body = KitchenTokenView)),
     extensions(("x-problems" = json!([Kind::UnknownKitchen]))),
 )]
-pub async fn renew_token(
+pub(crate) async fn renew_token(
     State(backend): State<Backend>,
     Operator(operator): Operator,
     Extension(entry): Extension<AuditEntry>,
@@ -156,7 +156,7 @@ pub async fn renew_token(
     params(("id" = protocol::Id, Path, description = "Kitchen ID.")),
     responses((status = 200, body = KitchenTokenView)),
 )]
-pub async fn connect(
+pub(crate) async fn connect(
     State(backend): State<Backend>,
     caller: Caller,
     Extension(entry): Extension<AuditEntry>,
@@ -180,7 +180,7 @@ pub async fn connect(
     responses((status = 204)),
     extensions(("x-problems" = json!([Kind::UnknownKitchen]))),
 )]
-pub async fn retire(
+pub(crate) async fn retire(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Extension(entry): Extension<AuditEntry>,
@@ -217,7 +217,7 @@ pub async fn retire(
     tag = "kitchens",
     responses((status = 200, body = Items<KitchenView>)),
 )]
-pub async fn list(
+pub(crate) async fn list(
     State(backend): State<Backend>,
     Operator(operator): Operator,
 ) -> Result<JsonBody<Items<KitchenView>>, Problem> {
@@ -236,7 +236,7 @@ pub async fn list(
     responses((status = 200, body = KitchenView)),
     extensions(("x-problems" = json!([Kind::UnknownKitchen]))),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Id(id): Id<protocol::Id>,

@@ -16,7 +16,7 @@ use crate::api::extract::{Json, Operator, Query};
 use crate::api::problems::{Kind, Problem};
 use crate::store::AuditEntry;
 
-pub fn routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Backend> {
+pub(crate) fn routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Backend> {
     let uploads = OpenApiRouter::new().routes(routes!(preview_import)).layer(DefaultBodyLimit::max(FILE_BYTES_MAX));
     uploads.routes(routes!(show, put)).routes(routes!(preview)).routes(routes!(export))
 }
@@ -29,7 +29,7 @@ pub fn routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Backend> {
     tag = "operation",
     responses((status = 200, body = MenuDocumentView)),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(backend): State<Backend>,
     Operator(_): Operator,
 ) -> Result<JsonBody<MenuDocumentView>, Problem> {
@@ -48,7 +48,7 @@ pub async fn show(
     responses((status = 200, body = MenuDocumentView)),
     extensions(("x-problems" = json!([Kind::VersionChanged, Kind::RolloutState]))),
 )]
-pub async fn put(
+pub(crate) async fn put(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Extension(entry): Extension<AuditEntry>,
@@ -67,7 +67,7 @@ pub async fn put(
     request_body = MenuDocument,
     responses((status = 200, body = MenuPreview)),
 )]
-pub async fn preview(
+pub(crate) async fn preview(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Json(document): Json<MenuDocument>,
@@ -88,7 +88,7 @@ pub async fn preview(
     request_body(content = inline(SheetFile), content_type = "application/octet-stream"),
     responses((status = 200, body = MenuPreview)),
 )]
-pub async fn preview_import(
+pub(crate) async fn preview_import(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Query(query): Query<ReadingQuery>,
@@ -107,7 +107,7 @@ pub async fn preview_import(
     params(MenuExportQuery),
     responses((status = 200, description = "The file.", body = inline(SheetFile), content_type = "application/octet-stream")),
 )]
-pub async fn export(
+pub(crate) async fn export(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Query(MenuExportQuery { format }): Query<MenuExportQuery>,

@@ -21,7 +21,7 @@ use brigade_api::backend::menu::MenuView;
 /// Query parameters `?kitchen=ID` or `?lat=52.52&lon=13.4`. Others are ignored, as they were by earlier releases.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub struct MenuQuery {
+pub(crate) struct MenuQuery {
     /// Show this kitchen's menu, with its own prices and opening hours.
     kitchen: Option<protocol::Id>,
     /// Latitude of the guest. With `lon`, only kitchens that deliver there count.
@@ -42,7 +42,7 @@ pub struct MenuQuery {
     responses((status = 200, body = MenuView)),
     extensions(("x-problems" = json!([Kind::NoSuchKitchen]))),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(backend): State<Backend>,
     Client(_): Client,
     Query(query): Query<MenuQuery>,

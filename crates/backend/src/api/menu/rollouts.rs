@@ -46,7 +46,7 @@ pub(crate) struct StepPreviews {
     request_body = RolloutBody,
     responses((status = 200, body = PreviewView)),
 )]
-pub async fn preview(
+pub(crate) async fn preview(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Json(mut body): Json<RolloutBody>,
@@ -63,7 +63,7 @@ pub async fn preview(
     tag = "operation",
     responses((status = 200, body = Items<RolloutView>)),
 )]
-pub async fn list(
+pub(crate) async fn list(
     State(backend): State<Backend>,
     Operator(_): Operator,
 ) -> Result<JsonBody<Items<RolloutView>>, Problem> {
@@ -84,7 +84,7 @@ pub async fn list(
     responses((status = 201, body = RolloutView), (status = 200, body = RolloutView)),
     extensions(("x-problems" = json!([Kind::IdempotencyKeyReused, Kind::RolloutState]))),
 )]
-pub async fn put(
+pub(crate) async fn put(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Extension(entry): Extension<AuditEntry>,
@@ -108,7 +108,7 @@ pub async fn put(
     responses((status = 200, body = RolloutView)),
     extensions(("x-problems" = json!([Kind::UnknownRollout]))),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Id(id): Id<protocol::Id>,
@@ -127,7 +127,7 @@ pub async fn show(
     responses((status = 200, body = RolloutView)),
     extensions(("x-problems" = json!([Kind::UnknownRollout, Kind::RolloutState]))),
 )]
-pub async fn release(
+pub(crate) async fn release(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Extension(entry): Extension<AuditEntry>,
@@ -175,7 +175,7 @@ pub(crate) async fn preview_steps(
     responses((status = 200, body = RolloutView)),
     extensions(("x-problems" = json!([Kind::UnknownRollout, Kind::RolloutState]))),
 )]
-pub async fn roll_back(
+pub(crate) async fn roll_back(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Extension(mut entry): Extension<AuditEntry>,

@@ -26,7 +26,7 @@ use crate::api::problems::{Kind, Problem};
 
 /// A configuration document with its version.
 #[derive(Debug, Serialize)]
-pub struct ConfigurationView {
+pub(crate) struct ConfigurationView {
     /// Version of the document; 0 if it has never been written. All documents share one version counter.
     version: u64,
     #[serde(flatten)]
@@ -75,7 +75,7 @@ impl ToSchema for ConfigurationView {
     tag = "operation",
     responses((status = 200, body = ConfigurationView)),
 )]
-pub async fn show(State(backend): State<Backend>, Operator(_): Operator) -> Result<Response, Problem> {
+pub(crate) async fn show(State(backend): State<Backend>, Operator(_): Operator) -> Result<Response, Problem> {
     stored(&backend, "").await
 }
 
@@ -97,7 +97,7 @@ pub async fn show(State(backend): State<Backend>, Operator(_): Operator) -> Resu
     responses((status = 200, body = ConfigurationView)),
     extensions(("x-problems" = json!([Kind::BadQuery, Kind::VersionChanged]))),
 )]
-pub async fn put(
+pub(crate) async fn put(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Extension(entry): Extension<AuditEntry>,
@@ -116,7 +116,7 @@ pub async fn put(
     responses((status = 200, body = ConfigurationView)),
     extensions(("x-problems" = json!([Kind::UnknownKitchen]))),
 )]
-pub async fn show_for(
+pub(crate) async fn show_for(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Id(id): Id<protocol::Id>,
@@ -145,7 +145,7 @@ pub async fn show_for(
     responses((status = 200, body = ConfigurationView)),
     extensions(("x-problems" = json!([Kind::BadQuery, Kind::UnknownKitchen, Kind::VersionChanged]))),
 )]
-pub async fn put_for(
+pub(crate) async fn put_for(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Extension(entry): Extension<AuditEntry>,

@@ -33,7 +33,7 @@ use crate::store::{self, AuditEntry, Connection, Error, OrderRow};
     ),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::OrderState]))),
 )]
-pub async fn erase(
+pub(crate) async fn erase(
     State(backend): State<Backend>,
     Operator(operator): Operator,
     Extension(mut entry): Extension<AuditEntry>,

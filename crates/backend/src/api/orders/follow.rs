@@ -29,9 +29,9 @@ use crate::api::views::{HistoryMessage, describe_revision};
 const SERVERLESS_WAIT_MS_MAX: u64 = 1_000;
 
 /// Maximum duration of a long poll, in seconds.
-pub const WAIT_S_MAX: u64 = 60;
+pub(crate) const WAIT_S_MAX: u64 = 60;
 /// Waits until the order's revision is greater than `after`, or until `wait_s` seconds have passed. Then returns the order.
-pub async fn wait_for(
+pub(crate) async fn wait_for(
     backend: &Backend,
     caller: &Caller,
     id: &protocol::Id,
@@ -84,7 +84,7 @@ pub async fn wait_for(
     ),
     extensions(("x-problems" = json!([Kind::BadQuery, Kind::UnknownOrder, Kind::TooManyStreams]))),
 )]
-pub async fn events(
+pub(crate) async fn events(
     State(backend): State<Backend>,
     Client(client): Client,
     Id(id): Id<protocol::Id>,

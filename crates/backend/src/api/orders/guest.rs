@@ -40,7 +40,7 @@ static READS: Semaphore = Semaphore::const_new(2);
     responses((status = 200, body = GuestLink)),
     extensions(("x-problems" = json!([Kind::UnknownOrder]))),
 )]
-pub async fn issue_link(
+pub(crate) async fn issue_link(
     State(backend): State<Backend>,
     Client(client): Client,
     Id(id): Id<protocol::Id>,
@@ -66,7 +66,7 @@ pub async fn issue_link(
     responses((status = 200, body = GuestTicket)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::Storage]))),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(backend): State<Backend>,
     Id(id): Id<protocol::Id>,
     Query(query): Query<GuestQuery>,

@@ -81,7 +81,7 @@ pub(crate) struct Arrival {
     ),
     extensions(("x-problems" = json!(PROBLEMS))),
 )]
-pub async fn import(
+pub(crate) async fn import(
     State(backend): State<Backend>,
     Client(client): Client,
     Extension(entry): Extension<AuditEntry>,
@@ -189,7 +189,7 @@ async fn cancel(
 impl Arrival {
     /// Derives an order ID from the owner and the platform's key. The owner is included because each shop installation numbers its orders
     /// from 1. A payload that names no order is its own key.
-    pub fn derive_id(&self) -> protocol::Id {
+    pub(crate) fn derive_id(&self) -> protocol::Id {
         let key = read_key(self.platform, &self.payload).unwrap_or_else(|| self.payload.to_string());
         let digest = brigade_net::secret::digest(&format!("{key} {}", self.owner));
         format!("{}-{digest:.24}", self.platform.as_str()).parse().expect("the name and the digits form a valid ID")
@@ -203,7 +203,7 @@ fn show_order(backend: &Backend, status: StatusCode, row: &OrderRow) -> Response
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub struct ExportQuery {
+pub(crate) struct ExportQuery {
     /// The order's current version in Square. Not needed for other platforms.
     version: Option<u64>,
 }
@@ -220,7 +220,7 @@ pub struct ExportQuery {
     responses((status = 200, body = StatusUpdate)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::Invalid]))),
 )]
-pub async fn export(
+pub(crate) async fn export(
     State(backend): State<Backend>,
     Client(client): Client,
     Id(id): Id<protocol::Id>,

@@ -36,7 +36,7 @@ use crate::api::views::{OrderView, describe_order};
     ),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::OrderState, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::CapacityExceeded, Kind::NoKitchen, Kind::AllergenConflict]))),
 )]
-pub async fn replace_items(
+pub(crate) async fn replace_items(
     State(backend): State<Backend>,
     Client(client): Client,
     Extension(entry): Extension<AuditEntry>,
@@ -76,7 +76,7 @@ pub async fn replace_items(
         Kind::CapacityExceeded, Kind::NoKitchen, Kind::AllergenConflict,
     ]))),
 )]
-pub async fn edit(
+pub(crate) async fn edit(
     State(backend): State<Backend>,
     Client(client): Client,
     Extension(entry): Extension<AuditEntry>,

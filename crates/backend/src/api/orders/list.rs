@@ -30,7 +30,7 @@ const SEARCHED_MAX: usize = 5_000;
 #[derive(Clone, Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub struct ListQuery {
+pub(crate) struct ListQuery {
     /// Status to filter by. Use `all`, `open`, `ended`, an order status in lower case, or a classic status (`new`, `in_progress`,
     /// `completed` or `failed`).
     #[serde(default)]
@@ -73,7 +73,7 @@ pub struct ListQuery {
     params(ListQuery),
     responses((status = 200, body = OrderPage)),
 )]
-pub async fn list(
+pub(crate) async fn list(
     State(backend): State<Backend>,
     Client(client): Client,
     Query(query): Query<ListQuery>,
@@ -131,7 +131,7 @@ fn is_match(search: &Search, row: &OrderRow) -> bool {
     responses((status = 200, body = String, content_type = "application/x-ndjson", description = "One order per line.")),
     extensions(("x-problems" = json!([Kind::TooManyStreams]))),
 )]
-pub async fn export(
+pub(crate) async fn export(
     State(backend): State<Backend>,
     Client(client): Client,
     Query(query): Query<ListQuery>,

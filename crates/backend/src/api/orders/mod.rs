@@ -52,7 +52,7 @@ use priced::{PricedOrder, PricedQuote};
         Kind::OrderEnded, Kind::NoSuchKitchen, Kind::OutOfReach, Kind::KitchenClosed, Kind::AllergenConflict,
     ]))),
 )]
-pub async fn place(
+pub(crate) async fn place(
     method: Method,
     State(backend): State<Backend>,
     Client(client): Client,
@@ -91,7 +91,7 @@ pub async fn place(
         Kind::OrderEnded, Kind::NoSuchKitchen, Kind::OutOfReach, Kind::KitchenClosed, Kind::AllergenConflict,
     ]))),
 )]
-pub async fn create(
+pub(crate) async fn create(
     state: State<Backend>,
     client: Client,
     entry: Extension<AuditEntry>,
@@ -105,7 +105,7 @@ pub async fn create(
 #[derive(Clone, Copy, Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub struct ShowQuery {
+pub(crate) struct ShowQuery {
     /// Wait until the order's revision is greater than this.
     #[serde(default)]
     after_revision: Option<u64>,
@@ -125,7 +125,7 @@ pub struct ShowQuery {
     responses((status = 200, body = PricedOrder)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::TooManyStreams]))),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(backend): State<Backend>,
     Client(client): Client,
     Id(id): Id<protocol::Id>,
@@ -156,7 +156,7 @@ pub async fn show(
     responses((status = 200, body = OrderView, description = "The order was cancelled, or its kitchen was asked to cancel it.")),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::PointOfNoReturn]))),
 )]
-pub async fn cancel(
+pub(crate) async fn cancel(
     State(backend): State<Backend>,
     Client(client): Client,
     Extension(mut entry): Extension<AuditEntry>,
@@ -182,7 +182,7 @@ pub async fn cancel(
     responses((status = 200, body = OrderView)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::PointOfNoReturn]))),
 )]
-pub async fn withdraw(
+pub(crate) async fn withdraw(
     state: State<Backend>,
     client: Client,
     entry: Extension<AuditEntry>,
@@ -201,7 +201,7 @@ pub async fn withdraw(
     responses((status = 200, body = HistoryView)),
     extensions(("x-problems" = json!([Kind::UnknownOrder]))),
 )]
-pub async fn history(
+pub(crate) async fn history(
     State(backend): State<Backend>,
     Client(client): Client,
     Id(id): Id<protocol::Id>,
@@ -222,7 +222,7 @@ pub async fn history(
     responses((status = 200, body = OrderView)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::OrderState]))),
 )]
-pub async fn decide(
+pub(crate) async fn decide(
     State(backend): State<Backend>,
     Operator(operator): Operator,
     Extension(mut entry): Extension<AuditEntry>,
@@ -274,7 +274,7 @@ fn refuse(row: &OrderRow, verdict: &Verdict) -> Result<(), Problem> {
         Kind::OutOfReach, Kind::KitchenClosed, Kind::AllergenConflict,
     ]))),
 )]
-pub async fn quote(
+pub(crate) async fn quote(
     State(backend): State<Backend>,
     Client(client): Client,
     Json(body): Json<NewOrder>,

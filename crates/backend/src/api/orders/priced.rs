@@ -31,7 +31,7 @@ pub(crate) struct PricedQuote {
 }
 
 impl PricedOrder {
-    pub fn of(row: &OrderRow, backend: &Backend) -> Self {
+    pub(crate) fn of(row: &OrderRow, backend: &Backend) -> Self {
         Self { order: describe_order(row, backend), total: backend.routing.price_order(row) }
     }
 }

@@ -82,7 +82,7 @@ pub(crate) async fn forget(backend: &Backend, id: protocol::Id, revision: u64) -
     tag = "orders",
     responses((status = 200, body = Items<RefusedImportView>)),
 )]
-pub async fn list(
+pub(crate) async fn list(
     State(backend): State<Backend>,
     Operator(_): Operator,
 ) -> Result<JsonBody<Items<RefusedImportView>>, Problem> {
@@ -130,7 +130,7 @@ pub(crate) struct RetryBody {
     responses((status = 200, body = RefusedOrder)),
     extensions(("x-problems" = json!([Kind::UnknownImport]))),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Id(id): Id<protocol::Id>,
@@ -175,7 +175,7 @@ pub async fn show(
     ),
     extensions(("x-problems" = json!(([PROBLEMS, &[Kind::UnknownImport]].concat())))),
 )]
-pub async fn retry(
+pub(crate) async fn retry(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Extension(entry): Extension<AuditEntry>,
@@ -198,7 +198,7 @@ pub async fn retry(
     responses((status = 200, body = RefusedImportView)),
     extensions(("x-problems" = json!([Kind::UnknownImport]))),
 )]
-pub async fn remove(
+pub(crate) async fn remove(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Extension(entry): Extension<AuditEntry>,

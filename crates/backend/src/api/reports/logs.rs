@@ -21,7 +21,7 @@ use brigade_api::backend::operation::LogPage;
     params(LogFilter),
     responses((status = 200, body = LogPage)),
 )]
-pub async fn list(
+pub(crate) async fn list(
     State(backend): State<Backend>,
     Operator(operator): Operator,
     Query(filter): Query<LogFilter>,

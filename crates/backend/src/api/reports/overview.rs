@@ -24,7 +24,7 @@ use crate::kitchens::overview::{DAYS_MAX, OverviewQuery, Sort};
     params(OverviewQuery),
     responses((status = 200, body = ComparedPage)),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(backend): State<Backend>,
     Operator(operator): Operator,
     Query(mut query): Query<OverviewQuery>,
@@ -47,7 +47,7 @@ pub async fn show(
     tag = "operation",
     responses((status = 200, body = StatisticsView)),
 )]
-pub async fn statistics(
+pub(crate) async fn statistics(
     State(backend): State<Backend>,
     Operator(_): Operator,
 ) -> Result<JsonBody<StatisticsView>, Problem> {

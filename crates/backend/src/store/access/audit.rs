@@ -38,7 +38,7 @@ impl AuditEntry {
         Self { actor: name.clone(), name, action: action.to_owned(), object, ..Self::default() }
     }
 
-    pub fn with_detail(self, detail: impl ToString) -> Self {
+    pub(crate) fn with_detail(self, detail: impl ToString) -> Self {
         Self { detail: detail.to_string(), ..self }
     }
 }
@@ -124,7 +124,7 @@ fn record_of(row: &AnyRow) -> Result<AuditRow, Error> {
 }
 
 /// Appends a record. Its text fields are sanitized here, because the path of a refused request can contain arbitrary characters.
-pub async fn add_audit(connection: &mut AnyConnection, entry: &AuditEntry) -> Result<(), Error> {
+pub(crate) async fn add_audit(connection: &mut AnyConnection, entry: &AuditEntry) -> Result<(), Error> {
     let sql = "INSERT INTO audit (wall, role, name, actor, action, object, detail, reason, refusal) \
                VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)";
     let AuditEntry { name, actor, role, action, object, detail, reason, refusal } = entry;

@@ -66,7 +66,7 @@ pub async fn expire_deliveries(connection: &mut AnyConnection, wall: u64) -> Res
 }
 
 /// Deletes deliveries that ended before the given time.
-pub async fn prune_deliveries(connection: &mut AnyConnection, before_wall: u64) -> Result<(), Error> {
+pub(crate) async fn prune_deliveries(connection: &mut AnyConnection, before_wall: u64) -> Result<(), Error> {
     let sql = "DELETE FROM deliveries WHERE state <> 'pending' AND due_wall < $1";
     sqlx::query(sql).bind(int(before_wall)).execute(connection).await?;
     Ok(())

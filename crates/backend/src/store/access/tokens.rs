@@ -63,7 +63,7 @@ pub struct TokenRow {
 
 impl TokenRow {
     /// Returns true for an operator's token from release 0.1.0, in which every operator could issue tokens.
-    pub fn is_founding_operator(&self) -> bool {
+    pub(crate) fn is_founding_operator(&self) -> bool {
         self.holder.role == Role::Operator && self.added_by == FIRST_RELEASE
     }
 
@@ -95,7 +95,7 @@ impl Store {
         row.as_ref().map(token_of).transpose()
     }
 
-    pub async fn token_by_id(&self, id: &str) -> Result<Option<TokenRow>, Error> {
+    pub(crate) async fn token_by_id(&self, id: &str) -> Result<Option<TokenRow>, Error> {
         self.read_with(id, |c, id| Box::pin(token_in(c, id))).await
     }
 
@@ -107,7 +107,7 @@ impl Store {
 }
 
 /// Reads the token with this ID within a transaction.
-pub async fn token_in(connection: &mut AnyConnection, id: &str) -> Result<Option<TokenRow>, Error> {
+pub(crate) async fn token_in(connection: &mut AnyConnection, id: &str) -> Result<Option<TokenRow>, Error> {
     let sql = "SELECT * FROM tokens WHERE id = $1 OR (id = '' AND substr(hash, 1, 16) = $1)";
     sqlx::query(sql).bind(id).fetch_optional(connection).await?.as_ref().map(token_of).transpose()
 }
@@ -128,18 +128,18 @@ pub async fn record_use(connection: &mut AnyConnection, hash: &str, hour: u64) -
 }
 
 /// Deletes a token, and notifies all instances.
-pub async fn remove_token(connection: &mut AnyConnection, hash: &str) -> Result<(), Error> {
+pub(crate) async fn remove_token(connection: &mut AnyConnection, hash: &str) -> Result<(), Error> {
     sqlx::query("DELETE FROM tokens WHERE hash = $1").bind(hash).execute(&mut *connection).await?;
     add_change(connection, REVOCATION, "", wall_ms()).await
 }
 
 /// Deletes the token with this ID. Of several concurrent calls, only one returns true.
-pub async fn take_token(connection: &mut AnyConnection, id: &str) -> Result<bool, Error> {
+pub(crate) async fn take_token(connection: &mut AnyConnection, id: &str) -> Result<bool, Error> {
     Ok(sqlx::query("DELETE FROM tokens WHERE id = $1").bind(id).execute(connection).await?.rows_affected() == 1)
 }
 
 /// Deletes all tokens of a holder, and notifies all instances.
-pub async fn remove_tokens(connection: &mut AnyConnection, holder: &Holder) -> Result<(), Error> {
+pub(crate) async fn remove_tokens(connection: &mut AnyConnection, holder: &Holder) -> Result<(), Error> {
     let query = sqlx::query("DELETE FROM tokens WHERE role = $1 AND name = $2");
     let done = query.bind(holder.role.as_str()).bind(&holder.name).execute(&mut *connection).await?;
     if done.rows_affected() == 0 { Ok(()) } else { add_change(connection, REVOCATION, &holder.name, wall_ms()).await }

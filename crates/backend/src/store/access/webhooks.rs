@@ -47,7 +47,7 @@ impl Store {
         sqlx::query("SELECT * FROM webhooks ORDER BY id").fetch_all(&self.read).await?.iter().map(webhook_of).collect()
     }
 
-    pub async fn find_webhook(&self, id: &str) -> Result<Option<Webhook>, Error> {
+    pub(crate) async fn find_webhook(&self, id: &str) -> Result<Option<Webhook>, Error> {
         let row = sqlx::query("SELECT * FROM webhooks WHERE id = $1").bind(id).fetch_optional(&self.read).await?;
         row.as_ref().map(webhook_of).transpose()
     }

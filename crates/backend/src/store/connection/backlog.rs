@@ -24,7 +24,7 @@ struct Calls {
 pub(crate) struct Ticket(Backlog, u64);
 
 impl Backlog {
-    pub fn enter(&self) -> Ticket {
+    pub(crate) fn enter(&self) -> Ticket {
         let mut calls = self.0.lock();
         let number = calls.count;
         calls.count += 1;
@@ -33,7 +33,7 @@ impl Backlog {
     }
 
     /// Returns the age of the oldest call beyond those that are tolerated.
-    pub fn measure_delay(&self) -> Duration {
+    pub(crate) fn measure_delay(&self) -> Duration {
         self.0.lock().began.values().nth(TOLERATED).map_or(Duration::ZERO, Instant::elapsed)
     }
 }

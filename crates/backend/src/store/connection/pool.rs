@@ -62,13 +62,13 @@ impl std::fmt::Debug for Pool {
 }
 
 impl Pool {
-    pub fn new(url: &str, setup: String, connections_max: u32, timeout: Duration, backlog: Backlog) -> Self {
+    pub(crate) fn new(url: &str, setup: String, connections_max: u32, timeout: Duration, backlog: Backlog) -> Self {
         let permits = Semaphore::new(connections_max as usize);
         Self(Arc::new(Inner { url: url.to_owned(), setup, timeout, permits, idle: Mutex::default(), backlog }))
     }
 
     /// Starts a call. Its time includes the wait for a connection.
-    pub async fn lease(&self) -> Result<Lease<'_>, sqlx::Error> {
+    pub(crate) async fn lease(&self) -> Result<Lease<'_>, sqlx::Error> {
         let (_ticket, deadline) = (self.0.backlog.enter(), Deadline(&self.0, Instant::now() + self.0.timeout));
         let permit = timeout_at(deadline.1, self.0.permits.acquire()).await.map_err(|_| sqlx::Error::PoolTimedOut)?;
         let _permit = permit.map_err(|_| sqlx::Error::PoolClosed)?;
@@ -77,7 +77,7 @@ impl Pool {
     }
 
     /// Closes all connections that are not in use.
-    pub fn clear(&self) {
+    pub(crate) fn clear(&self) {
         self.0.idle.lock().clear();
     }
 }
@@ -101,7 +101,7 @@ impl Inner {
 
 impl Deadline<'_> {
     /// Fails if `work` takes too long.
-    pub async fn limit<T, E: From<sqlx::Error>>(self, work: impl Future<Output = Result<T, E>>) -> Result<T, E> {
+    pub(crate) async fn limit<T, E: From<sqlx::Error>>(self, work: impl Future<Output = Result<T, E>>) -> Result<T, E> {
         timeout_at(self.1, work).await.unwrap_or_else(|_| {
             // A connection rarely goes silent alone. The others are tested before their next use.
             self.0.idle.lock().iter_mut().for_each(|(_, used_wall)| *used_wall = 0);
@@ -113,7 +113,7 @@ impl Deadline<'_> {
 
 impl Lease<'_> {
     /// Ends the call, and keeps the connection unless the call's error casts doubt on it.
-    pub fn end(self, error: Option<&sqlx::Error>) {
+    pub(crate) fn end(self, error: Option<&sqlx::Error>) {
         let mut idle = self.deadline.0.idle.lock();
         match error.is_none_or(spares_connection) {
             true => idle.push((self.connection, wall_ms())),

@@ -27,7 +27,7 @@ pub(crate) struct Postgres {
 }
 
 impl Postgres {
-    pub async fn open(options: &Options, backlog: Backlog) -> Result<Self, Error> {
+    pub(crate) async fn open(options: &Options, backlog: Backlog) -> Result<Self, Error> {
         // The server gives up first, so that the connection survives. A frozen holder of a lock is ended before its waiters give up.
         let (statement_ms, idle_ms) = (options.database_timeout_ms * 4 / 5, options.database_timeout_ms / 2);
         // Reads run outside transactions. Generic plans save planning each statement again, and all statements are written for one index.
@@ -54,7 +54,7 @@ impl Postgres {
         Ok(Self { pool, owns_sessions, begin: begin.into() })
     }
 
-    pub async fn write<T, F>(&self, job: F) -> Result<T, Error>
+    pub(crate) async fn write<T, F>(&self, job: F) -> Result<T, Error>
     where
         F: for<'c> FnOnce(&'c mut AnyConnection) -> BoxFuture<'c, Result<T, Error>>,
     {

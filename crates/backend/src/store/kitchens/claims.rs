@@ -54,7 +54,7 @@ pub async fn claim(
 }
 
 /// Renews all claims that an instance holds, by incrementing their renewal counters (`beat`).
-pub async fn renew_claims(connection: &mut AnyConnection, instance: &str) -> Result<(), Error> {
+pub(crate) async fn renew_claims(connection: &mut AnyConnection, instance: &str) -> Result<(), Error> {
     sqlx::query("UPDATE claims SET beat = beat + 1 WHERE instance = $1").bind(instance).execute(connection).await?;
     Ok(())
 }

@@ -124,7 +124,7 @@ pub(crate) async fn add_own_escalation(
     Ok(())
 }
 
-pub async fn add_escalation(
+pub(crate) async fn add_escalation(
     connection: &mut AnyConnection,
     kitchen: &Id,
     (device, failures, within_ms): (&Id, u32, u64),

@@ -112,14 +112,14 @@ pub struct Beat {
 }
 
 /// Converts a location to latitude and longitude in millionths of a degree.
-pub fn place_e6(place: Option<Place>) -> (i64, i64) {
+pub(crate) fn place_e6(place: Option<Place>) -> (i64, i64) {
     place.map_or((UNKNOWN_COORDINATE_E6, UNKNOWN_COORDINATE_E6), |p| {
         ((p.lat * 1e6).round() as i64, (p.lon * 1e6).round() as i64)
     })
 }
 
 /// Converts latitude and longitude, given in millionths of a degree, to a location.
-pub fn place_of(lat_e6: i64, lon_e6: i64) -> Option<Place> {
+pub(crate) fn place_of(lat_e6: i64, lon_e6: i64) -> Option<Place> {
     (lat_e6 != UNKNOWN_COORDINATE_E6).then(|| Place { lat: lat_e6 as f64 / 1e6, lon: lon_e6 as f64 / 1e6 })
 }
 

@@ -31,7 +31,7 @@ pub(crate) struct Renewal {
 
 impl Renewal {
     /// Returns false, and writes nothing, if the row has changed or a line is stored already.
-    pub async fn write(self, connection: &mut AnyConnection) -> Result<bool, Error> {
+    pub(crate) async fn write(self, connection: &mut AnyConnection) -> Result<bool, Error> {
         let (batch, is_one_statement) = (Batch::pack(&self.lines.iter().collect::<Vec<_>>()), is_postgres(connection));
         let sql = match is_one_statement {
             true => format!("WITH source AS ({RENEW}), {INSERT_POSTGRES} SELECT id FROM source"),

@@ -8,7 +8,7 @@ use brigade_types::ticket::{EARLY_CANCELLATION_MS, EARLY_CANCELLATIONS_MAX};
 use crate::store::{Error, int, text};
 
 /// Stores a cancellation. If the client now has too many stored cancellations, deletes the oldest ones. `client` is empty for an operator.
-pub async fn add_early_cancellation(
+pub(crate) async fn add_early_cancellation(
     connection: &mut AnyConnection,
     client: &str,
     order: &Id,
@@ -26,7 +26,7 @@ pub async fn add_early_cancellation(
 }
 
 /// Returns the cancellation reason if this client or an operator cancelled the order before the order arrived.
-pub async fn find_early_cancellation(
+pub(crate) async fn find_early_cancellation(
     connection: &mut AnyConnection,
     client: &str,
     order: &Id,

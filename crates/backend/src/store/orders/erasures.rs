@@ -24,7 +24,7 @@ pub(crate) struct Erasures {
 }
 
 impl Erasures {
-    pub fn confirm(&mut self, order: &Id) {
+    pub(crate) fn confirm(&mut self, order: &Id) {
         self.pending.remove(order);
         self.confirmed.retain(|known| known != order);
         self.confirmed.push(order.clone());
@@ -32,7 +32,7 @@ impl Erasures {
     }
 
     /// A kitchen's backup may be older than its erasures.
-    pub fn repeat(&mut self) {
+    pub(crate) fn repeat(&mut self) {
         self.pending.extend(self.confirmed.drain(..));
     }
 }

@@ -74,7 +74,7 @@ impl Store {
     }
 
     /// Returns the oldest orders in a state.
-    pub async fn orders_in(&self, state: State, limit: u32) -> Result<Vec<OrderRow>, Error> {
+    pub(crate) async fn orders_in(&self, state: State, limit: u32) -> Result<Vec<OrderRow>, Error> {
         // With the state in the text, the planner knows how rare it is. State names are constants.
         let sql = format!("SELECT * FROM orders WHERE state = '{state}' ORDER BY placed_wall, id LIMIT $1");
         sqlx::query(AssertSqlSafe(sql))
@@ -107,7 +107,7 @@ impl Store {
     }
 
     /// Returns the number of orders in each state that has any.
-    pub async fn orders_by_state(&self) -> Result<Vec<(State, u64)>, Error> {
+    pub(crate) async fn orders_by_state(&self) -> Result<Vec<(State, u64)>, Error> {
         let count = |state: State| format!(" UNION ALL SELECT '{state}', COUNT(*) FROM orders WHERE state = '{state}'");
         let open: String = State::ALL.into_iter().filter(|state| state.is_open()).map(count).collect();
         let closed = "SELECT state, CAST(SUM(orders) AS BIGINT) AS orders FROM order_counts GROUP BY state";

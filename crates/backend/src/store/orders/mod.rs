@@ -145,19 +145,19 @@ impl Store {
     }
 
     /// Returns the open orders of a kitchen, oldest first.
-    pub async fn orders_of(&self, kitchen: &Id) -> Result<Vec<OrderRow>, Error> {
+    pub(crate) async fn orders_of(&self, kitchen: &Id) -> Result<Vec<OrderRow>, Error> {
         self.read_with(kitchen, |c, kitchen| Box::pin(list_open_orders(c, kitchen))).await
     }
 }
 
 /// Reads one order within a transaction.
-pub async fn order_in(connection: &mut AnyConnection, order: &Id) -> Result<Option<OrderRow>, Error> {
+pub(crate) async fn order_in(connection: &mut AnyConnection, order: &Id) -> Result<Option<OrderRow>, Error> {
     let row = sqlx::query("SELECT * FROM orders WHERE id = $1").bind(order.as_str()).fetch_optional(connection).await?;
     row.as_ref().map(order_of).transpose()
 }
 
 /// Returns the open orders of a kitchen, oldest first.
-pub async fn list_open_orders(connection: &mut AnyConnection, kitchen: &Id) -> Result<Vec<OrderRow>, Error> {
+pub(crate) async fn list_open_orders(connection: &mut AnyConnection, kitchen: &Id) -> Result<Vec<OrderRow>, Error> {
     let sql = "SELECT * FROM orders WHERE kitchen = $1 AND state IN ('ASSIGNED', 'ACCEPTED', 'STARTING', 'IN_PROGRESS') \
                ORDER BY placed_wall, id";
     let rows = sqlx::query(sql).bind(kitchen.as_str()).fetch_all(connection).await?;
@@ -230,7 +230,7 @@ pub(crate) async fn claim_order(
 }
 
 /// Reads an order, and locks its row until the transaction ends.
-pub async fn lock_order(connection: &mut AnyConnection, order: &Id) -> Result<Option<OrderRow>, Error> {
+pub(crate) async fn lock_order(connection: &mut AnyConnection, order: &Id) -> Result<Option<OrderRow>, Error> {
     sqlx::query("UPDATE orders SET revision = revision WHERE id = $1")
         .bind(order.as_str())
         .execute(&mut *connection)
@@ -239,7 +239,7 @@ pub async fn lock_order(connection: &mut AnyConnection, order: &Id) -> Result<Op
 }
 
 /// Updates a locked order's items and amendment record, and appends `what` to its history.
-pub async fn amend_order(
+pub(crate) async fn amend_order(
     connection: &mut AnyConnection,
     row: &mut OrderRow,
     what: String,

@@ -41,7 +41,7 @@ pub(crate) struct Revision<'a> {
 
 impl Revision<'_> {
     /// Returns false if the statement has changed no order. Nothing else is written then.
-    pub async fn write(&self, connection: &mut AnyConnection) -> Result<bool, Error> {
+    pub(crate) async fn write(&self, connection: &mut AnyConnection) -> Result<bool, Error> {
         let is_written = self.write_rows(connection).await?;
         if is_written && self.row.amendment.has_late_edit {
             super::late_edits::track_order(connection, self.row, &self.change.standing, self.wall).await?;

@@ -32,7 +32,7 @@ pub(crate) struct Batch {
 }
 
 impl Batch {
-    pub fn pack(lines: &[&LogLine]) -> Self {
+    pub(crate) fn pack(lines: &[&LogLine]) -> Self {
         let (mut packed, mut names) = (Vec::new(), BTreeSet::new());
         for line in lines {
             let [order, device] = [&line.order, &line.device].map(|name| name.as_deref().unwrap_or(""));
@@ -43,7 +43,7 @@ impl Batch {
         Self { count: lines.len() as u64, lines: to_json(&packed), subjects: to_json(&subjects) }
     }
 
-    pub async fn insert(&self, connection: &mut AnyConnection, kitchen: &Id, wall: u64) -> Result<(), Error> {
+    pub(crate) async fn insert(&self, connection: &mut AnyConnection, kitchen: &Id, wall: u64) -> Result<(), Error> {
         let statements = match is_postgres(connection) {
             true => vec![format!("WITH source AS (SELECT), {INSERT_POSTGRES} SELECT 1 AS one")],
             false => INSERT_SQLITE.map(str::to_owned).to_vec(),

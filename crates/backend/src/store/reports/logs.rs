@@ -84,7 +84,7 @@ impl Store {
     }
 }
 
-pub async fn add_logs(
+pub(crate) async fn add_logs(
     connection: &mut AnyConnection,
     kitchen: &Id,
     lines: impl Iterator<Item = &LogLine>,

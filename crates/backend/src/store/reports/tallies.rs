@@ -23,7 +23,7 @@ pub(crate) struct Tally {
 
 impl Tally {
     /// Returns the counts since the kitchen was created.
-    pub fn of(report: &Report) -> Self {
+    pub(crate) fn of(report: &Report) -> Self {
         let [packed, discarded, kept, broken] =
             ["pizzas_packed", "pizzas_discarded", "promises_kept", "promises_broken"]
                 .map(|name| report.statistics.get(name).copied().unwrap_or(0));
@@ -31,22 +31,22 @@ impl Tally {
     }
 
     /// Returns the kitchen's business day, as the day of UTC on which it began. It is the day of UTC if the kitchen names none.
-    pub fn find_day(report: Option<&Report>, wall: u64) -> u64 {
+    pub(crate) fn find_day(report: Option<&Report>, wall: u64) -> u64 {
         wall.saturating_sub(Self::find_day_start_ms(report)) / DAY_MS
     }
 
     /// Returns the time of day in UTC at which the kitchen's business day begins.
-    pub fn find_day_start_ms(report: Option<&Report>) -> u64 {
+    pub(crate) fn find_day_start_ms(report: Option<&Report>) -> u64 {
         let minute = report.and_then(|report| report.statistics.get(DAY_START_MINUTE));
         minute.map_or(0, |minute| minute.saturating_mul(60_000) % DAY_MS)
     }
 
     /// Returns true if all discards since this tally were pizzas that had been started. Release 0.3.0 also counted the others.
-    pub fn precedes_only_waste(self, report: &Report) -> bool {
+    pub(crate) fn precedes_only_waste(self, report: &Report) -> bool {
         report.statistics.get(EARLIER_DISCARDS).copied().unwrap_or(Self::of(report).discarded) <= self.discarded
     }
 
-    pub fn since(self, earlier: Self) -> Self {
+    pub(crate) fn since(self, earlier: Self) -> Self {
         Self {
             packed: self.packed.saturating_sub(earlier.packed),
             discarded: self.discarded.saturating_sub(earlier.discarded),

@@ -21,7 +21,7 @@ use super::token;
 use super::{CONFIGURED_ADMIN, Mode, Options};
 
 /// Name of the token file in the data directory.
-pub const FILE: &str = "admin-token";
+pub(crate) const FILE: &str = "admin-token";
 
 /// Delay before retrying a failed proposal or file write.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
@@ -32,7 +32,7 @@ const AUTHOR_PREFIX: &str = "node-";
 
 /// Returns true if this is the kitchen's first token, even if an earlier release created it. Tokens added through the API never match,
 /// because their `added_by` field begins with `admin`.
-pub fn is_first_token(token: &Token) -> bool {
+pub(crate) fn is_first_token(token: &Token) -> bool {
     let is_generated = token.new.id.as_str().starts_with(ID_PREFIX) && token.added_by.starts_with(AUTHOR_PREFIX);
     is_generated && token.new.role == Role::Admin && token.new.name == CONFIGURED_ADMIN
 }

@@ -15,7 +15,7 @@ use crate::http::problems::Problem;
 use crate::http::state::Api;
 
 /// A caller that knows the secret of the invitation with this ID.
-pub struct Invited(pub TokenId);
+pub(crate) struct Invited(pub TokenId);
 
 impl Api {
     pub(in crate::http) fn find_invitation(&self, headers: &HeaderMap) -> Option<Invited> {

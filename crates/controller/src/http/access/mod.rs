@@ -27,13 +27,14 @@ use crate::token;
 pub use crate::config::access_options::{Mode, Options};
 pub use crate::token::{draw, hash};
 pub use brigade_web::access::{Bucket, FAILURES_PER_MIN, Gate, Limiter, REQUESTS_PER_S};
-pub use first::{ensure_admin_token, is_first_token};
+pub use first::ensure_admin_token;
+pub(crate) use first::is_first_token;
 pub(super) use invited::Invited;
 pub use routes::{OPEN, RULES, Rule, Who, list_rules, who};
-pub use uses::RecordedUses;
+pub(crate) use uses::RecordedUses;
 
 /// Name given to callers that authenticate with the token in `access.admin_token_file`.
-pub const CONFIGURED_ADMIN: &str = "admin";
+pub(crate) const CONFIGURED_ADMIN: &str = "admin";
 
 /// The caller that sent a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,7 +73,7 @@ impl Caller {
     }
 
     /// Returns the role of the caller's token. None without a token.
-    pub fn token_role(&self) -> Option<Role> {
+    pub(crate) fn token_role(&self) -> Option<Role> {
         self.name().and_then(|_| self.role())
     }
 
@@ -92,7 +93,7 @@ impl Caller {
     }
 
     /// Returns true if `who`, a route's access rule, permits this caller.
-    pub fn is_permitted_by(&self, who: Who) -> bool {
+    pub(crate) fn is_permitted_by(&self, who: Who) -> bool {
         let acts_as_shop = matches!(self, Self::Holder { places_orders: true, .. }) && who.has(Role::Shop);
         self.is_root() || acts_as_shop || self.role().is_some_and(|role| who.has(role))
     }

@@ -20,7 +20,7 @@ use crate::http::state::peers::url_at;
 /// The hour in which each token was last used, as recorded by this replica. Includes updates that are still in flight. Revoked tokens are
 /// removed, so the map stays small.
 #[derive(Default)]
-pub struct RecordedUses(Mutex<BTreeMap<TokenId, u64>>);
+pub(crate) struct RecordedUses(Mutex<BTreeMap<TokenId, u64>>);
 
 impl RecordedUses {
     /// Returns true if this hour has not been recorded yet. The caller must then record it.

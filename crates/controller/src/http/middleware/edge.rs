@@ -19,18 +19,18 @@ use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
 
 /// Header with the node ID of the replica that served the request.
-pub const NODE_HEADER: HeaderName = HeaderName::from_static("brigade-node");
+pub(crate) const NODE_HEADER: HeaderName = HeaderName::from_static("brigade-node");
 /// Header with the node ID of the leader, or `none` if the leader is unknown.
-pub const LEADER_HEADER: HeaderName = HeaderName::from_static("brigade-leader");
+pub(crate) const LEADER_HEADER: HeaderName = HeaderName::from_static("brigade-leader");
 /// Header with the kitchen's time zone, in which a client should show times.
-pub const ZONE_HEADER: HeaderName = HeaderName::from_static("brigade-time-zone");
+pub(crate) const ZONE_HEADER: HeaderName = HeaderName::from_static("brigade-time-zone");
 
 /// Request timeout. It must be longer than the time to forward a request to the leader and commit its entry. Streams and long polls have their own
 /// limits.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Runs a request with a timeout. Adds the `brigade-*` headers to the response if the caller is authorized.
-pub async fn edge(State(api): State<Api>, request: Request, next: Next) -> Response {
+pub(crate) async fn edge(State(api): State<Api>, request: Request, next: Next) -> Response {
     brigade_net::task::strike(request.uri().path());
     let begun = Instant::now();
     let method = request.method().clone();

@@ -29,7 +29,7 @@ pub(super) enum Repeatable {
 }
 
 impl Repeatable {
-    pub fn classify(request: &Parts) -> Option<Self> {
+    pub(crate) fn classify(request: &Parts) -> Option<Self> {
         let path = request.uri.path();
         let is_order = path.strip_prefix("/v1/orders/").is_some_and(|id| !id.contains('/'));
         match request.method {
@@ -42,7 +42,7 @@ impl Repeatable {
     }
 
     /// Returns the result for the client, after an earlier try has ended without a response.
-    pub fn conclude(self, result: Result<Response, Problem>) -> Result<Response, Problem> {
+    pub(crate) fn conclude(self, result: Result<Response, Problem>) -> Result<Response, Problem> {
         match self {
             Self::Query => result,
             Self::Placement => result

@@ -27,7 +27,7 @@ use crate::http::problems::{Kind, NOT_APPLIED_HEADER, Problem};
 use crate::http::state::{Api, LARGE_BODIES_MAX};
 
 /// Maximum size of a request body, in bytes.
-pub const BODY_BYTES_MAX: usize = 1 << 20;
+pub(crate) const BODY_BYTES_MAX: usize = 1 << 20;
 /// The routes that take a whole menu, and so a larger body. Only admins get this far.
 const MENU_UPLOADS: [&str; 3] = ["/v1/menu/document", "/v1/menu/previews", "/v1/menu/import-previews"];
 
@@ -56,7 +56,7 @@ const RELAYED_HEADER: HeaderName = HeaderName::from_static("brigade-relayed-by")
 
 /// Serves reads locally and routes writes to the leader. The backend's polling requests always go to the leader, even if they are
 /// read-only, because the backend uses the responses to decide what to send to the kitchen.
-pub async fn to_leader(api: &Api, request: Request, next: Next) -> Response {
+pub(crate) async fn to_leader(api: &Api, request: Request, next: Next) -> Response {
     let for_leader = request.uri().path() == paths::EXCHANGE;
     if request.method().is_safe() && !for_leader && !(is_fresh_order_read(&request) && api.find_relay().await.is_some())
     {

@@ -19,7 +19,7 @@ use crate::http::state::observation::cut_off;
 use crate::http::state::{Api, shares};
 
 /// Checks a request's token before the request is handled or forwarded to the leader. Runs for every route.
-pub async fn guard(api: &Api, mut request: Request, next: Next) -> Response {
+pub(crate) async fn guard(api: &Api, mut request: Request, next: Next) -> Response {
     // Mark the Authorization header as sensitive, so that debug output does not show the token.
     request
         .headers_mut()

@@ -1,7 +1,7 @@
 //! The steps that every request passes before its handler, in this order: `edge`, `origin`, `guard` and `forward`.
 
-pub mod edge;
+pub(crate) mod edge;
 mod failover;
-pub mod forward;
+pub(crate) mod forward;
 mod guard;
 mod origin;

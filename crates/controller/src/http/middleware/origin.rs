@@ -38,7 +38,7 @@ enum Page {
 }
 
 /// Allows requests from this kitchen's own web page, and rejects writes from other origins.
-pub async fn check_origin(api: &Api, request: Request, next: Next) -> Response {
+pub(crate) async fn check_origin(api: &Api, request: Request, next: Next) -> Response {
     if api.sources().access.mode == access::Mode::Open && has_foreign_host(api, request.headers()) {
         let detail = "this host name is not allowed while access.mode is open: use localhost or an IP address, or add the name to access.names";
         return Problem::new(Kind::ForeignOrigin, detail).into_response();

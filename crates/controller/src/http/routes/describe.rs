@@ -57,7 +57,7 @@ struct Description;
     security(()),
     responses((status = 200, body = Object)),
 )]
-pub async fn openapi(RawQuery(query): RawQuery) -> impl IntoResponse {
+pub(crate) async fn openapi(RawQuery(query): RawQuery) -> impl IntoResponse {
     (
         [(header::CONTENT_TYPE, "application/json")],
         brigade_web::select_description(Bytes::from_static(DOCUMENT), query.as_deref()),

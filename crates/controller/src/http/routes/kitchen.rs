@@ -25,7 +25,7 @@ use crate::http::views::kitchen::{Backlog, KitchenView, StatisticsView, describe
     params(Plain),
     responses((status = 200, body = KitchenView)),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(api): State<Api>,
     caller: Caller,
     Query(query): Query<Plain>,
@@ -72,7 +72,7 @@ fn local_kitchen_view(api: &Api) -> Answer<KitchenView> {
     request_body = Option<Word>,
     responses((status = 200, body = KitchenView)),
 )]
-pub async fn drain(
+pub(crate) async fn drain(
     State(api): State<Api>,
     requester: Requester,
     MaybeJson(said): MaybeJson<Word>,
@@ -89,7 +89,7 @@ pub async fn drain(
     request_body = Option<Word>,
     responses((status = 200, body = KitchenView)),
 )]
-pub async fn undrain(
+pub(crate) async fn undrain(
     State(api): State<Api>,
     requester: Requester,
     MaybeJson(said): MaybeJson<Word>,
@@ -118,7 +118,7 @@ async fn set_draining(
     request_body = Option<ZoneBody>,
     responses((status = 200, body = KitchenView)),
 )]
-pub async fn hold(
+pub(crate) async fn hold(
     State(api): State<Api>,
     requester: Requester,
     MaybeJson(body): MaybeJson<ZoneBody>,
@@ -138,7 +138,7 @@ pub async fn hold(
     responses((status = 200, body = KitchenView)),
     extensions(("x-problems" = json!([Kind::HeldByOther]))),
 )]
-pub async fn resume(
+pub(crate) async fn resume(
     State(api): State<Api>,
     requester: Requester,
     MaybeJson(body): MaybeJson<ZoneBody>,
@@ -187,6 +187,9 @@ fn check_zone(kitchen: &brigade_kitchen::Kitchen, zone: &str) -> Result<(), Prob
     params(Plain),
     responses((status = 200, body = StatisticsView)),
 )]
-pub async fn statistics(State(api): State<Api>, Query(query): Query<Plain>) -> Result<Answer<StatisticsView>, Problem> {
+pub(crate) async fn statistics(
+    State(api): State<Api>,
+    Query(query): Query<Plain>,
+) -> Result<Answer<StatisticsView>, Problem> {
     api.read(query.consistency, |kitchen, _| describe_statistics(kitchen)).await
 }

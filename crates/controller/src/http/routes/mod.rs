@@ -24,7 +24,7 @@ use super::state::Api;
 pub use describe::describe_api;
 
 /// Returns the router for the API, the pages' files and unknown requests.
-pub fn build_router() -> Router<Api> {
+pub(crate) fn build_router() -> Router<Api> {
     let (router, _) = routes::<false>().split_for_parts();
     router.merge(page::files()).fallback(unknown_route).method_not_allowed_fallback(method_not_allowed)
 }

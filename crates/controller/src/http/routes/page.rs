@@ -13,7 +13,7 @@ use crate::http::state::Api;
 use crate::http::state::peers;
 
 /// Returns the routes for the static files. These routes are left out of the OpenAPI description, because no API client needs them.
-pub fn files() -> Router<Api> {
+pub(crate) fn files() -> Router<Api> {
     route_files(None, list_sources)
 }
 
@@ -32,7 +32,7 @@ pub fn files() -> Router<Api> {
         (status = 304, description = "The cached version is up to date."),
     ),
 )]
-pub async fn index(State(api): State<Api>, headers: HeaderMap) -> Response {
+pub(crate) async fn index(State(api): State<Api>, headers: HeaderMap) -> Response {
     serve_file("kitchen.html", &headers, || list_sources(&api))
 }
 

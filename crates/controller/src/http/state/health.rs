@@ -9,7 +9,7 @@ use super::Api;
 use crate::headline::{ReplicaFacts, list_problems};
 
 /// Records the present problems, and leaves the lasting ones for the next report to the backend.
-pub fn follow_problems(api: &Api, replica: ReplicaFacts) -> ProblemList {
+pub(crate) fn follow_problems(api: &Api, replica: ReplicaFacts) -> ProblemList {
     let (known, site) = ((replica.clone(), api.find_elsewhere()), &api.sources().cluster.site);
     let (mut present, hidden) =
         api.read_now(|kitchen, now| list_problems(kitchen, now, known, &api.0.forecasts, site)).body;
@@ -24,7 +24,11 @@ pub fn follow_problems(api: &Api, replica: ReplicaFacts) -> ProblemList {
     list
 }
 
-pub fn describe_health(api: &Api, replica: &ReplicaFacts, problems: Option<Vec<KitchenProblem>>) -> KitchenHealth {
+pub(crate) fn describe_health(
+    api: &Api,
+    replica: &ReplicaFacts,
+    problems: Option<Vec<KitchenProblem>>,
+) -> KitchenHealth {
     let (down, leader) = (replica.list_down_nodes(), api.find_live_leader());
     let members = api.0.upkeep.as_ref().map(|upkeep| upkeep.list_members()).unwrap_or_default();
     let describe_node = |id: NodeId| {

@@ -1,12 +1,12 @@
 //! The state that all requests to one replica share. Nothing here knows a route or the middleware.
 
-pub mod health;
+pub(crate) mod health;
 pub(crate) mod neighbours;
-pub mod observation;
+pub(crate) mod observation;
 mod past;
-pub mod peers;
-pub mod recent;
-pub mod shares;
+pub(crate) mod peers;
+pub(crate) mod recent;
+pub(crate) mod shares;
 
 use std::sync::Arc;
 
@@ -99,7 +99,7 @@ pub(super) struct Inner {
 
 /// Maximum number of open event streams per replica. This is enough for a kitchen's displays and scripts, even if another replica fails and
 /// its clients reconnect here, doubling the number of streams. For the memory that a stream uses, see docs/develop/performance.md.
-pub const STREAMS_MAX: usize = 2_048;
+pub(crate) const STREAMS_MAX: usize = 2_048;
 
 /// Maximum number of open API connections per replica: twice `STREAMS_MAX`, to leave room for other requests.
 pub const CONNECTIONS_MAX: usize = 4_096;

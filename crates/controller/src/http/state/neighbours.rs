@@ -17,7 +17,7 @@ use super::{Api, Inner};
 use crate::headline::contact::{Answer, Elsewhere};
 
 /// Header of a `/readyz` response from a replica that has no contact with a leader. A replica can also be unready for other reasons.
-pub const CUT_OFF_HEADER: HeaderName = HeaderName::from_static("brigade-cut-off");
+pub(crate) const CUT_OFF_HEADER: HeaderName = HeaderName::from_static("brigade-cut-off");
 
 /// Header of a `/readyz` response from a replica that has a leader, but whose devices obey no controller.
 pub(crate) const STANDSTILL_HEADER: HeaderName = HeaderName::from_static("brigade-standstill");

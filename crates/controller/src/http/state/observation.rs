@@ -13,7 +13,7 @@ use crate::leader::control::contact::{find_long_silence, is_deposed};
 /// Interval between observations. It is far shorter than any condition must last to be reported.
 const OBSERVE_EVERY: Duration = Duration::from_millis(200);
 
-pub fn observe(api: &Api, is_cut_off: bool) -> ReplicaFacts {
+pub(crate) fn observe(api: &Api, is_cut_off: bool) -> ReplicaFacts {
     let backend_problem = api.sources().leader.borrow().backend_problem;
     let cloned_nodes = api.sources().leader.borrow().cloned_nodes.clone();
     let evidence = api.sources().leader.borrow().read_evidence();
@@ -23,7 +23,7 @@ pub fn observe(api: &Api, is_cut_off: bool) -> ReplicaFacts {
 }
 
 /// Returns true if this replica knows that the devices obey a current controller, or may be switched off.
-pub async fn is_under_control(api: &Api) -> bool {
+pub(crate) async fn is_under_control(api: &Api) -> bool {
     let replica = observe(api, cut_off(api).await.is_some());
     api.node().with_kitchen(|kitchen| replica.is_under_control(kitchen, wall_ms()))
 }
@@ -51,7 +51,7 @@ impl Api {
 }
 
 /// Returns the reason why this replica's state may be stale: it has no leader or no quorum. Returns None if it has both.
-pub async fn cut_off(api: &Api) -> Option<String> {
+pub(crate) async fn cut_off(api: &Api) -> Option<String> {
     let node = api.node();
     if node.status().leader.is_none() {
         return Some("no leader is known: check that a majority of the replicas is running and connected".to_owned());

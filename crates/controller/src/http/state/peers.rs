@@ -16,7 +16,7 @@ const CONNECT_TIMEOUT_MIN: Duration = Duration::from_millis(500);
 /// Builds the HTTP client for forwarding. The client closes idle connections before the remote replica would.
 ///
 /// Connecting may take a whole election timeout, because a leader that responds that late can still keep its place.
-pub fn client(dialer: &Dialer, election_max_ms: u64) -> reqwest::Client {
+pub(crate) fn client(dialer: &Dialer, election_max_ms: u64) -> reqwest::Client {
     let builder = dialer.http().redirect(reqwest::redirect::Policy::none());
     let connect_timeout = CONNECT_TIMEOUT_MIN.max(Duration::from_millis(election_max_ms));
     let builder = builder.connect_timeout(connect_timeout).timeout(FORWARD_TIMEOUT);
@@ -24,18 +24,18 @@ pub fn client(dialer: &Dialer, election_max_ms: u64) -> reqwest::Client {
 }
 
 /// Returns the URL of a path on the leader.
-pub fn url_at(api: &Api, leader: &LeaderInfo, path: &str) -> String {
+pub(crate) fn url_at(api: &Api, leader: &LeaderInfo, path: &str) -> String {
     format!("{}{path}", api.sources().dialer.url(&leader.api))
 }
 
 /// Returns the API address of each member: `host:port`.
-pub fn addresses(api: &Api) -> Vec<String> {
+pub(crate) fn addresses(api: &Api) -> Vec<String> {
     let peers = api.node().peers().into_values();
     peers.map(|peer| host_of(&peer.api).unwrap_or(&peer.api).to_owned()).collect()
 }
 
 /// Returns the part after the scheme. None for an origin without an HTTP scheme, such as `null`.
-pub fn host_of(origin: &str) -> Option<&str> {
+pub(crate) fn host_of(origin: &str) -> Option<&str> {
     let host = origin.strip_prefix("http://").or_else(|| origin.strip_prefix("https://"));
     host.map(|host| host.trim_end_matches('/'))
 }

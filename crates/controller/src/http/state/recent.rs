@@ -18,7 +18,7 @@ const INDEXES_KEPT: u64 = 1_024;
 
 /// The events of one log entry.
 #[derive(Clone)]
-pub struct Line {
+pub(crate) struct Line {
     pub index: u64,
     /// The log entry and its events, as returned to long polls.
     pub entry: Arc<EntryView>,
@@ -27,11 +27,11 @@ pub struct Line {
 }
 
 impl Line {
-    pub fn of(observed: &Observed) -> Self {
+    pub(crate) fn of(observed: &Observed) -> Self {
         Self::new(describe_entry(observed))
     }
 
-    pub fn new(entry: EntryView) -> Self {
+    pub(crate) fn new(entry: EntryView) -> Self {
         let text = serde_json::to_string(&entry).unwrap_or_default().into();
         Self { index: entry.index, entry: Arc::new(entry), text }
     }
@@ -39,7 +39,7 @@ impl Line {
 
 /// Cache of the most recent log entries that produced events.
 #[derive(Default)]
-pub struct Recent(Mutex<Window>);
+pub(crate) struct Recent(Mutex<Window>);
 
 #[derive(Default)]
 struct Window {
@@ -52,7 +52,13 @@ struct Window {
 impl Recent {
     /// Fills the cache up to log index `upto`, then returns at most `limit` entries, starting after log index `after`. Returns None if some
     /// of the requested entries are no longer in the cache.
-    pub async fn entries_after(&self, node: &RaftNode, after: u64, upto: u64, limit: usize) -> Option<Vec<Line>> {
+    pub(crate) async fn entries_after(
+        &self,
+        node: &RaftNode,
+        after: u64,
+        upto: u64,
+        limit: usize,
+    ) -> Option<Vec<Line>> {
         // Hold the lock during the database read. Concurrent callers need the same entries, so they can wait instead of repeating the read.
         let mut window = self.0.lock().await;
         if window.upto < upto {

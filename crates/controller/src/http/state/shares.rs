@@ -10,10 +10,10 @@ use crate::http::access::Caller;
 use crate::http::problems::{Kind, Problem};
 
 /// Maximum number of open event streams and long polls for each token.
-pub const SHARE_MAX: usize = STREAMS_MAX / 8;
+pub(crate) const SHARE_MAX: usize = STREAMS_MAX / 8;
 
 /// Counts a stream or poll towards the limit for the caller's token. Returns None if the API requires no tokens.
-pub fn take(shares: &Shares, caller: &Caller) -> Result<Option<Place>, Problem> {
+pub(crate) fn take(shares: &Shares, caller: &Caller) -> Result<Option<Place>, Problem> {
     let exhausted = || {
         let detail = format!("this token has {SHARE_MAX} open streams and polls: close some, or use another token");
         Problem::new(Kind::TooManyRequests, detail).retry_after(1)
@@ -22,7 +22,7 @@ pub fn take(shares: &Shares, caller: &Caller) -> Result<Option<Place>, Problem> 
 }
 
 /// Counts the request's connection towards the limit for the caller's token.
-pub fn assign_connection(request: &Request, caller: &Caller) {
+pub(crate) fn assign_connection(request: &Request, caller: &Caller) {
     if let Some((slot, token)) = request.extensions().get::<Slot>().zip(identify_token(caller)) {
         slot.assign_owner(Owner::Named(token));
     }

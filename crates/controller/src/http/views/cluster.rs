@@ -6,7 +6,7 @@ pub use brigade_api::kitchen::cluster::{
     BrokerView, ClusterView, LogView, MemberView, ReadyView, StorageView, TenureView, TransferView,
 };
 
-pub fn describe_storage(space: Space) -> StorageView {
+pub(crate) fn describe_storage(space: Space) -> StorageView {
     let Space { free_bytes, free_min_bytes } = space;
     StorageView { low: space.is_low(), free_bytes, free_min_bytes }
 }

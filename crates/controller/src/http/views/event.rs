@@ -12,7 +12,7 @@ use super::word;
 
 pub use brigade_api::kitchen::event::{EntryView, EventPage, EventView};
 
-pub fn describe_entry(observed: &Observed) -> EntryView {
+pub(crate) fn describe_entry(observed: &Observed) -> EntryView {
     EntryView {
         index: observed.index,
         at: rfc3339(observed.wall),
@@ -28,7 +28,7 @@ macro_rules! view {
     };
 }
 
-pub fn describe_event(event: &Event) -> EventView {
+pub(crate) fn describe_event(event: &Event) -> EventView {
     match &event.render() {
         Event::InCharge { node, epoch } => EventView { node: Some(*node), epoch: Some(epoch.0), ..view!("in_charge") },
         Event::RulesRaised { rules } => EventView { count: Some(rules.0), ..view!("rules_raised") },
@@ -85,7 +85,7 @@ pub fn describe_event(event: &Event) -> EventView {
 }
 
 /// One message in the event stream, as delivered by a browser's `EventSource`. Used only in the OpenAPI description.
-pub enum EventMessage {}
+pub(crate) enum EventMessage {}
 
 impl PartialSchema for EventMessage {
     fn schema() -> RefOr<Schema> {

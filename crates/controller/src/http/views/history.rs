@@ -9,7 +9,7 @@ use super::word;
 pub use brigade_api::kitchen::history::{AttemptView, HistoryView, PizzaHistory, TimedJudgement};
 
 /// Builds the history of an open order.
-pub fn describe_open_history(order: &Order, kitchen: &Kitchen) -> HistoryView {
+pub(crate) fn describe_open_history(order: &Order, kitchen: &Kitchen) -> HistoryView {
     let pizzas: Vec<&Pizza> = order.pizzas.iter().filter_map(|id| kitchen.pizza(*id)).collect();
     let mut view = describe_history(order, &pizzas);
     for attempt in kitchen.attempts() {
@@ -22,7 +22,7 @@ pub fn describe_open_history(order: &Order, kitchen: &Kitchen) -> HistoryView {
 }
 
 /// Builds the history of a closed order.
-pub fn describe_archived_history(archived: &ArchivedOrder) -> HistoryView {
+pub(crate) fn describe_archived_history(archived: &ArchivedOrder) -> HistoryView {
     describe_history(&archived.order, &archived.pizzas.iter().collect::<Vec<_>>())
 }
 

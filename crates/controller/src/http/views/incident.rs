@@ -154,7 +154,7 @@ fn kind(question: &Question) -> &'static str {
 
 /// Returns the decision. Returns None if `place` is missing for `on_device`, or if it is given for another
 /// decision.
-pub fn read_decision(body: &DecisionBody) -> Option<Decision> {
+pub(crate) fn read_decision(body: &DecisionBody) -> Option<Decision> {
     let place = body.place.clone().map(|p| Place { device: p.device, lane: p.lane });
     match (body.decision, place) {
         (DecisionWord::OnDevice, Some(place)) => Some(Decision::OnDevice { place }),

@@ -136,7 +136,7 @@ pub fn describe_kitchen(info: &ClusterInfo, kitchen: &Kitchen, now: Millis) -> K
     }
 }
 
-pub fn describe_statistics(kitchen: &Kitchen) -> StatisticsView {
+pub(crate) fn describe_statistics(kitchen: &Kitchen) -> StatisticsView {
     let meta = kitchen.meta();
     let [ready, cancelled, failed, returned] = kitchen.count_endings();
     StatisticsView {

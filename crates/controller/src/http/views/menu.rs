@@ -27,7 +27,7 @@ pub fn describe_menu(kitchen: &Kitchen) -> MenuView {
     MenuView { items: items.collect(), marks: marks.collect() }
 }
 
-pub fn describe_stock(outlook: Outlook) -> IngredientView {
+pub(crate) fn describe_stock(outlook: Outlook) -> IngredientView {
     let Outlook { id, level, hoppers, reserved, low, runs_out_in_ms, hoppers_empty_in_ms } = outlook;
     let hoppers = hoppers.into_iter().map(|(device, level)| (device.into(), level)).collect();
     IngredientView {

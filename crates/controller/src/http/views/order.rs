@@ -18,7 +18,7 @@ use super::word;
 pub use brigade_api::kitchen::order::{DiscardedView, OrderPage, OrderView};
 
 /// Builds the view of an open order.
-pub fn describe_open_order(order: &Order, kitchen: &Kitchen, now: Millis) -> OrderView {
+pub(crate) fn describe_open_order(order: &Order, kitchen: &Kitchen, now: Millis) -> OrderView {
     let pizzas = order.pizzas.iter().filter_map(|id| kitchen.pizza(*id));
     let mut view = describe_order(order, pizzas.clone().map(|p| describe_pizza(p, now)).collect());
     view.promised_in_ms = Some(-order.measure_lateness(now));
@@ -69,7 +69,7 @@ pub(in crate::http) fn describe_with_forecast(
 }
 
 /// Builds the view of a closed order from the archive.
-pub fn describe_archived_order(archived: &ArchivedOrder) -> OrderView {
+pub(crate) fn describe_archived_order(archived: &ArchivedOrder) -> OrderView {
     let order = &archived.order;
     // Use the closing time as `now`, so that the durations of a closed order stop growing.
     let now = order.ended_at.unwrap_or(order.placed_at);

@@ -11,7 +11,7 @@ use super::word;
 pub use brigade_api::kitchen::pizza::{JudgementView, PizzaView, WordView};
 
 /// Builds the view of an item's current pizza. If the order is closed, this is the item's last pizza.
-pub fn describe_pizza(pizza: &Pizza, now: Millis) -> PizzaView {
+pub(crate) fn describe_pizza(pizza: &Pizza, now: Millis) -> PizzaView {
     let span = |moment: Option<Millis>| moment.map(|m| until(m, now));
     let statement = pizza.state_allergens();
     let (custody, place, to) = custody(&pizza.custody);
@@ -43,7 +43,7 @@ pub fn describe_pizza(pizza: &Pizza, now: Millis) -> PizzaView {
 }
 
 /// Builds the view of a discarded pizza.
-pub fn describe_discarded_pizza(discarded: &DiscardedPizza, order: &Order, now: Millis) -> PizzaView {
+pub(crate) fn describe_discarded_pizza(discarded: &DiscardedPizza, order: &Order, now: Millis) -> PizzaView {
     let item = order.find_item(discarded.pizza);
     PizzaView {
         id: discarded.pizza.to_string(),

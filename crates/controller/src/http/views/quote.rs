@@ -8,7 +8,7 @@ use super::time::wall_of;
 
 pub use brigade_api::kitchen::quote::{QuoteView, WhyView};
 
-pub fn describe_quote(quote: Quote, promise_ms: Millis, kitchen: &Kitchen, now: Millis) -> QuoteView {
+pub(crate) fn describe_quote(quote: Quote, promise_ms: Millis, kitchen: &Kitchen, now: Millis) -> QuoteView {
     let meta = kitchen.meta();
     let wall = |ms: Millis| wall_of(now + ms, meta.now, meta.wall);
     QuoteView {
@@ -22,6 +22,6 @@ pub fn describe_quote(quote: Quote, promise_ms: Millis, kitchen: &Kitchen, now: 
     }
 }
 
-pub fn describe_explanation(why: Explanation) -> WhyView {
+pub(crate) fn describe_explanation(why: Explanation) -> WhyView {
     WhyView { reason: why.reason.to_owned(), text: why.text, changes_in_ms: why.changes_in_ms }
 }

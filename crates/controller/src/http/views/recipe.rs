@@ -62,7 +62,7 @@ pub fn build_recipe_body(recipe: &Recipe) -> RecipeBody {
 }
 
 /// Converts the body into a recipe with this ID.
-pub fn build_recipe(body: RecipeBody, id: RecipeId) -> Result<Recipe, FieldError> {
+pub(crate) fn build_recipe(body: RecipeBody, id: RecipeId) -> Result<Recipe, FieldError> {
     let gates = body.gates;
     let precautions = body.remove_precautions.iter().map(|path| path.parse()).collect::<Result<_, String>>();
     Ok(Recipe {

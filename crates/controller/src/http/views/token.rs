@@ -22,7 +22,7 @@ pub fn describe_token(token: &Token, wall: u64) -> TokenView {
     }
 }
 
-pub fn describe_access(caller: &Caller, open: bool) -> AccessView {
+pub(crate) fn describe_access(caller: &Caller, open: bool) -> AccessView {
     let role = caller.role();
     let rules = list_rules().filter(|(_, _, who)| caller.is_permitted_by(*who));
     let ends_wall = match caller {

@@ -18,7 +18,7 @@ use crate::config::BackendConfig;
 use crate::leader::{BackendProblem, Status};
 
 /// Path on the peer port at which a replica returns its `Status::backend_problem`.
-pub const PATH: &str = "/backend-problem";
+pub(crate) const PATH: &str = "/backend-problem";
 
 /// Interval between checks, and timeout for asking the leader.
 const CHECK_EVERY: Duration = Duration::from_secs(1);
@@ -27,7 +27,7 @@ const CHECK_EVERY: Duration = Duration::from_secs(1);
 const SILENCE_MS: Millis = 30_000;
 
 /// Runs until this future is dropped. `configured` is the backend in the configuration file.
-pub async fn follow(
+pub(crate) async fn follow(
     node: RaftNode,
     dialer: Dialer,
     status: Arc<watch::Sender<Status>>,
@@ -55,7 +55,7 @@ pub async fn follow(
 }
 
 /// Records that an exchange has succeeded, in either mode.
-pub fn note_answer(status: &mut Status, recall: Option<Recall>) {
+pub(crate) fn note_answer(status: &mut Status, recall: Option<Recall>) {
     note_exchange(status);
     status.backend.get_or_insert_default().recall = recall;
 }

@@ -23,7 +23,7 @@ const ANSWER_BYTES_MAX: usize = 8 << 20;
 
 /// Why a request to the backend failed.
 #[derive(Debug, thiserror::Error)]
-pub enum Error {
+pub(crate) enum Error {
     /// The backend did not respond.
     #[error("no response: {0}")]
     Unreachable(String),
@@ -43,7 +43,7 @@ pub enum Error {
 }
 
 impl Error {
-    pub fn retry_after(&self) -> Option<Duration> {
+    pub(crate) fn retry_after(&self) -> Option<Duration> {
         match self {
             Self::Refused { retry_after, .. } => *retry_after,
             Self::Unreachable(_) | Self::Unreadable(_) => None,
@@ -51,14 +51,14 @@ impl Error {
     }
 
     /// Returns true if the backend refuses this kitchen, so that retrying can't help.
-    pub fn is_rejection(&self) -> bool {
+    pub(crate) fn is_rejection(&self) -> bool {
         let temporary = [StatusCode::REQUEST_TIMEOUT, StatusCode::TOO_MANY_REQUESTS];
         matches!(self, Self::Refused { status, .. } if status.is_client_error() && !temporary.contains(status))
     }
 }
 
 /// HTTP client for the backend. It can switch between several backend instances.
-pub struct BackendClient {
+pub(crate) struct BackendClient {
     client: reqwest::Client,
     urls: Vec<String>,
     present: AtomicUsize,
@@ -68,7 +68,7 @@ pub struct BackendClient {
 
 impl BackendClient {
     /// Creates a client that initially uses the first backend instance.
-    pub fn new(options: &Options, kitchen: &str) -> Self {
+    pub(crate) fn new(options: &Options, kitchen: &str) -> Self {
         let builder = options.dialer.http().redirect(reqwest::redirect::Policy::none());
         let builder = builder.pool_idle_timeout(IDLE_TIMEOUT);
         let client = builder.build().expect("the options of the HTTP client are valid");
@@ -77,17 +77,17 @@ impl BackendClient {
     }
 
     /// Returns the URL of the backend instance currently in use.
-    pub fn url(&self) -> &str {
+    pub(crate) fn url(&self) -> &str {
         &self.urls[self.present.load(Relaxed) % self.urls.len()]
     }
 
     /// Switches to the next backend instance.
-    pub fn next_url(&self) {
+    pub(crate) fn next_url(&self) {
         self.present.fetch_add(1, Relaxed);
     }
 
     /// Sends a request. The backend may hold it open for up to `wait_ms` milliseconds while waiting for updates.
-    pub async fn exchange(&self, request: &ExchangeRequest, wait_ms: Millis) -> Result<ExchangeAnswer, Error> {
+    pub(crate) async fn exchange(&self, request: &ExchangeRequest, wait_ms: Millis) -> Result<ExchangeAnswer, Error> {
         let unreachable = |error: reqwest::Error| Error::Unreachable(innermost(&error));
         let url = format!("{}/v1/kitchens/{}/exchange", self.url(), self.kitchen);
         let sent = self.client.post(url).query(&[("wait_ms", wait_ms)]).bearer_auth(&self.token).json(request);

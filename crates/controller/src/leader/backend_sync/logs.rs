@@ -18,7 +18,7 @@ const ALONE: Duration = Duration::from_secs(60);
 
 /// Tracks when the next batch of log lines should be sent to the backend.
 #[derive(Default)]
-pub struct Logs {
+pub(crate) struct Logs {
     read_at: Option<Instant>,
     /// True if the last batch was so large that more lines are probably waiting.
     is_behind: bool,
@@ -26,7 +26,7 @@ pub struct Logs {
 
 impl Logs {
     /// Returns the next batch of lines, or an empty list if no batch is due.
-    pub async fn due(&mut self, shared: &Shared, has_outcomes: bool) -> Vec<LogLine> {
+    pub(crate) async fn due(&mut self, shared: &Shared, has_outcomes: bool) -> Vec<LogLine> {
         let interval = if has_outcomes || self.is_behind { WITH_OUTCOMES } else { ALONE };
         if self.read_at.is_some_and(|at| at.elapsed() < interval) {
             return Vec::new();
@@ -59,7 +59,7 @@ pub async fn lines(node: &RaftNode) -> Vec<LogLine> {
 }
 
 /// Returns the lines of one entry.
-pub fn lines_of(entry: &Observed) -> Vec<LogLine> {
+pub(crate) fn lines_of(entry: &Observed) -> Vec<LogLine> {
     entry.events.iter().map(|event| line(entry, event)).collect()
 }
 

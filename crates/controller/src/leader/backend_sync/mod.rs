@@ -44,7 +44,8 @@ use reports::Reports;
 use request::RequestContent;
 
 pub use answer::ChangeLimits;
-pub use logs::{lines, lines_of};
+pub use logs::lines;
+pub(crate) use logs::lines_of;
 
 /// Options for exchanges with the main backend.
 #[derive(Clone)]

@@ -36,7 +36,7 @@ pub(crate) struct Recalled {
 }
 
 impl Recalled {
-    pub fn add_to(self, request: &mut ExchangeRequest) {
+    pub(crate) fn add_to(self, request: &mut ExchangeRequest) {
         request.recalled = Some(self.page);
         if let Some(allergies) = &mut request.allergies {
             allergies.extend(self.extras.allergies);

@@ -41,7 +41,7 @@ pub(super) struct Reports {
 
 impl Reports {
     /// Adds a report or an update to the request, if one is due.
-    pub fn add_to(&mut self, request: &mut ExchangeRequest, shared: &Shared) {
+    pub(crate) fn add_to(&mut self, request: &mut ExchangeRequest, shared: &Shared) {
         let interval = if request.outcomes.is_empty() { COMPUTE_EVERY } else { COMPUTE_WITH_OUTCOMES };
         if self.computed_at.is_none_or(|at| at.elapsed() >= interval) {
             self.computed_at = Some(Instant::now());
@@ -73,7 +73,7 @@ impl Reports {
     }
 
     /// Records what the backend has received. If it does not know the update's catalogue, or has lost data, a full report follows.
-    pub fn record_answer(&mut self, request: &ExchangeRequest, answer: &ExchangeAnswer) {
+    pub(crate) fn record_answer(&mut self, request: &ExchangeRequest, answer: &ExchangeAnswer) {
         if let Some(report) = self.sent.take() {
             self.received = Some((report, Instant::now()));
             self.is_health_new = false;
@@ -86,7 +86,7 @@ impl Reports {
         }
     }
 
-    pub fn record_failure(&mut self) {
+    pub(crate) fn record_failure(&mut self) {
         self.sent = None;
     }
 }

@@ -22,7 +22,7 @@ pub(in crate::leader) struct Copies {
 }
 
 impl Copies {
-    pub fn is_copy(&mut self, link: usize, topic: &str, payload: &[u8], now: Millis) -> bool {
+    pub(crate) fn is_copy(&mut self, link: usize, topic: &str, payload: &[u8], now: Millis) -> bool {
         let hash = self.hasher.hash_one((topic, payload));
         if self.recent.get(&hash).is_some_and(|(first, at)| *first != link && now < at + WINDOW_MS) {
             self.has_cluster |= topic.ends_with("/hb");

@@ -18,7 +18,7 @@ pub(in crate::leader) struct Endpoints {
 }
 
 impl Endpoints {
-    pub fn of(node: &RaftNode) -> Self {
+    pub(crate) fn of(node: &RaftNode) -> Self {
         Self {
             brokers: list_brokers(node),
             backend: node.with_kitchen(|kitchen| kitchen.enrolment().backend().cloned()),
@@ -26,7 +26,7 @@ impl Endpoints {
     }
 
     /// Adds these endpoints to the configured options. A configured backend takes precedence.
-    pub fn extend(&self, configured: &Options) -> Options {
+    pub(crate) fn extend(&self, configured: &Options) -> Options {
         let mut options = configured.clone();
         for url in &self.brokers {
             if !options.brokers.contains(url) {
@@ -37,7 +37,7 @@ impl Endpoints {
         options
     }
 
-    pub async fn wait_for_change(self, node: &RaftNode) {
+    pub(crate) async fn wait_for_change(self, node: &RaftNode) {
         while Self::of(node) == self {
             tokio::time::sleep(CHECK_INTERVAL).await;
         }

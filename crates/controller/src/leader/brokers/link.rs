@@ -44,11 +44,6 @@ pub struct Inbound {
 impl Inbound {
     /// Does nothing, because the message has been acknowledged. Kept for programs that call it.
     pub fn acknowledge(&self) {}
-
-    /// Like `acknowledge`.
-    pub fn acknowledge_early(self) -> Self {
-        self
-    }
 }
 
 /// The connection to one broker.

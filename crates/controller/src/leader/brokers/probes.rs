@@ -35,7 +35,7 @@ pub(super) struct Probes {
 }
 
 impl Probes {
-    pub fn new(kitchen: &Id) -> Self {
+    pub(crate) fn new(kitchen: &Id) -> Self {
         let filter = controller_filters(kitchen).into_iter().find(|filter| filter.ends_with(Leaf::Hb.as_str()));
         let filter = filter.expect("a controller subscribes to heartbeats");
         let mut checks = interval(CHECK_EVERY);
@@ -44,7 +44,7 @@ impl Probes {
     }
 
     /// Returns the connection's next event. That is `Event::Ended` if the broker is silent.
-    pub async fn wait_for_event(&mut self, client: &mut Client) -> Option<Event> {
+    pub(crate) async fn wait_for_event(&mut self, client: &mut Client) -> Option<Event> {
         loop {
             tokio::select! {
                 // Time that this node needs for its own backlog does not count against the broker.

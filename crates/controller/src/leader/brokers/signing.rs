@@ -20,7 +20,7 @@ use crate::leader::Options;
 const WARNINGS_MAX: usize = 32;
 
 /// Signing state for one set of broker connections. Each set is used for at most one tenure.
-pub struct Signing {
+pub(crate) struct Signing {
     options: Arc<Options>,
     counter: AtomicU64,
     /// The current minute (CLOCK_BOOTTIME), and the warnings logged in it.
@@ -28,13 +28,13 @@ pub struct Signing {
 }
 
 impl Signing {
-    pub fn new(options: Arc<Options>) -> Self {
+    pub(crate) fn new(options: Arc<Options>) -> Self {
         Self { options, counter: AtomicU64::new(1), warnings: Mutex::default() }
     }
 
     /// Signs a message if this node has a key. Devices ignore signed messages that arrive out of order on a topic, so only one task may
     /// publish to each topic. This restriction does not apply to `ctl/leader`.
-    pub fn sign_publication(&self, publication: Publication) -> Publication {
+    pub(crate) fn sign_publication(&self, publication: Publication) -> Publication {
         let Some(key) = &self.options.signing_key else { return publication };
         let payload =
             signature::sign(key, &publication.topic, &publication.payload, self.counter.fetch_add(1, Relaxed));
@@ -44,7 +44,7 @@ impl Signing {
     /// Returns true if the signature on a `ctl/leader` message does not match this node's key. If this node has no key, any signed message
     /// is a mismatch; if it has one, so is any unsigned message. Followers perform this check too, so that a wrong key is noticed before a
     /// failover.
-    pub fn is_foreign_announcement(&self, message: &Message) -> bool {
+    pub(crate) fn is_foreign_announcement(&self, message: &Message) -> bool {
         if !message.topic().ends_with("/ctl/leader") {
             return false;
         }
@@ -60,7 +60,7 @@ impl Signing {
     }
 
     /// Returns false if this is a `facts` message from a device that is not allowed to join the kitchen.
-    pub fn admits_message(&self, kitchen: &Kitchen, topic: &Topic, message: &Message) -> bool {
+    pub(crate) fn admits_message(&self, kitchen: &Kitchen, topic: &Topic, message: &Message) -> bool {
         let Topic::Device(device, Leaf::Facts) = topic else { return true };
         // The brokers allow each user to publish on the topics of the device whose ID matches the user name. Anyone with the controllers'
         // credentials could therefore join as a device. To prevent this, reject a device whose ID is the controllers' user name.

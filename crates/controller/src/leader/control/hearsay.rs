@@ -38,7 +38,7 @@ pub(super) struct Peers {
 }
 
 impl Peers {
-    pub fn new(dialer: Dialer) -> Self {
+    pub(crate) fn new(dialer: Dialer) -> Self {
         let http = PeerHttp::new(&dialer);
         Self {
             http,
@@ -52,7 +52,7 @@ impl Peers {
     }
 
     /// Asks all nodes at once if `is_urgent`, and otherwise only the leader from time to time.
-    pub fn ask(&mut self, node: &RaftNode, is_urgent: bool, now: Millis) {
+    pub(crate) fn ask(&mut self, node: &RaftNode, is_urgent: bool, now: Millis) {
         self.leader = node.leader().map(|leader| leader.node).or(self.leader).filter(|_| !is_deposed(node));
         if !is_urgent && now < self.asked_at + ASK_LEADER_MS {
             return;
@@ -67,7 +67,7 @@ impl Peers {
     }
 
     /// Returns the times of the leases that the other nodes know of. An age counts from the request, so evidence never grows younger.
-    pub fn collect(&mut self, now: Millis) -> Vec<Millis> {
+    pub(crate) fn collect(&mut self, now: Millis) -> Vec<Millis> {
         while let Some(Ok((peer, asked_at, report))) = self.requests.try_join_next() {
             self.asked.remove(&peer);
             self.reports.extend(report.map(|report| (peer, (asked_at, report))));
@@ -77,13 +77,13 @@ impl Peers {
     }
 
     /// Returns the time since which the leader has seen a standstill behind confirmed leases.
-    pub fn find_neglect(&self) -> Option<Millis> {
+    pub(crate) fn find_neglect(&self) -> Option<Millis> {
         let (asked_at, report) = self.reports.get(&self.leader?)?;
         Some(asked_at.saturating_sub(report.neglected_ms?))
     }
 
     /// Returns the reason why no device has confirmed a lease.
-    pub fn find_cause(&self, node: &RaftNode, own: HeartbeatReport) -> Control {
+    pub(crate) fn find_cause(&self, node: &RaftNode, own: HeartbeatReport) -> Control {
         let own = own.with_node_state(node);
         let all = || self.reports.values().map(|(_, report)| report).chain([&own]);
         let leader = all().find(|report| Some(report.node) == self.leader);

@@ -24,7 +24,7 @@ struct Wait {
 }
 
 impl Waits {
-    pub fn note_heartbeat(&mut self, device: &DeviceId, receipt: Receipt, now: Millis) {
+    pub(crate) fn note_heartbeat(&mut self, device: &DeviceId, receipt: Receipt, now: Millis) {
         match self.0.get_mut(device).filter(|wait| wait.receipt == receipt && receipt != Receipt::Unsupported) {
             Some(wait) => wait.last_at = now,
             None => drop(self.0.insert(device.clone(), Wait { receipt, first_at: now, last_at: now })),
@@ -32,7 +32,7 @@ impl Waits {
     }
 
     /// Returns the time since which every device of one stage has asked for a lease in vain. `devices` are those that are switched on.
-    pub fn find_starved_stage(&self, devices: &[&Device], now: Millis) -> Option<Millis> {
+    pub(crate) fn find_starved_stage(&self, devices: &[&Device], now: Millis) -> Option<Millis> {
         let find_onset = |action| {
             let stage = devices.iter().filter(|device| device.facts.can(action));
             let onsets: Option<Vec<Millis>> = stage.map(|device| self.find_onset(device, now)).collect();

@@ -50,7 +50,7 @@ struct Stay {
 }
 
 impl Receipts {
-    pub fn add(&mut self, leased: Leased) {
+    pub(crate) fn add(&mut self, leased: Leased) {
         if self.waiting.len() == WAITING_MAX {
             self.waiting.pop_front();
         }
@@ -58,7 +58,7 @@ impl Receipts {
     }
 
     /// Records whether a device confirms its leases.
-    pub fn note_support(&mut self, device: &DeviceId, receipt: Receipt) {
+    pub(crate) fn note_support(&mut self, device: &DeviceId, receipt: Receipt) {
         if receipt != Receipt::Unsupported {
             self.stays.remove(device);
         } else if !self.stays.contains_key(device) {
@@ -67,7 +67,7 @@ impl Receipts {
     }
 
     /// Records an answer, if the device does not confirm its leases. Without leases, it would leave after three heartbeats (R8.4).
-    pub fn infer(&mut self, device: &Device, connection: Option<(u64, u64)>, up_ms: Millis, now: Millis) {
+    pub(crate) fn infer(&mut self, device: &Device, connection: Option<(u64, u64)>, up_ms: Millis, now: Millis) {
         let stay = self.stays.get_mut(&device.id);
         if stay.is_some_and(|stay| stay.note_answer(connection, device.facts.heartbeat_ms, now)) {
             let booted_at = now.saturating_sub(up_ms);
@@ -76,7 +76,7 @@ impl Receipts {
     }
 
     /// Returns the new receipts, oldest first.
-    pub fn take(&mut self) -> Vec<Leased> {
+    pub(crate) fn take(&mut self) -> Vec<Leased> {
         let mut all: Vec<Leased> = self.waiting.drain(..).collect();
         all.sort_by_key(|leased| leased.at);
         all

@@ -7,11 +7,11 @@ use crate::leader::liveness::monitor::MonitorInput;
 use crate::leader::memory::Memory;
 
 /// How long the node in charge may go without a broker connection before it hands over leadership, in milliseconds.
-pub const NO_BROKER_MS: Millis = 1_000;
+pub(crate) const NO_BROKER_MS: Millis = 1_000;
 
 /// How long another replica may hear from more devices than the node in charge, in milliseconds. A device that can switch to a better
 /// broker does so first.
-pub const DEAF_MS: Millis = 1_200;
+pub(crate) const DEAF_MS: Millis = 1_200;
 
 /// Evidence is forgotten after a gap of this length. Devices that try one broker after another cause shorter gaps.
 const GAP_MS_MAX: Millis = 5_000;
@@ -63,7 +63,7 @@ pub(in crate::leader) struct Suspicion {
 
 impl Suspicion {
     /// Returns the total in milliseconds, or 0 if the condition does not hold now.
-    pub fn observe(&mut self, holds: bool, now: Millis) -> Millis {
+    pub(crate) fn observe(&mut self, holds: bool, now: Millis) -> Millis {
         let passed_ms = now.saturating_sub(std::mem::replace(&mut self.checked_at, now)).min(CHECK_MS_MAX);
         if !holds {
             return 0;

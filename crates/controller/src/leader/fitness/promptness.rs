@@ -60,14 +60,14 @@ struct Round {
 }
 
 impl Promptness {
-    pub fn note_reports(&mut self, reports: &[HeartbeatReport]) {
+    pub(crate) fn note_reports(&mut self, reports: &[HeartbeatReport]) {
         self.unfit.retain(|node| reports.iter().all(|report| report.node != *node));
         self.unfit
             .extend(reports.iter().filter(|report| !report.listening || report.storage_low).map(|report| report.node));
     }
 
     /// A heartbeat also counts as missed if the majority's response was overdue. Under packet loss, the lease itself seldom expires.
-    pub fn count_heartbeat(&mut self, is_missed: bool) {
+    pub(crate) fn count_heartbeat(&mut self, is_missed: bool) {
         (self.arrived, self.missed) = (self.arrived + 1, self.missed + u32::from(is_missed));
     }
 

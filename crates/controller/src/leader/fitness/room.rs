@@ -6,10 +6,10 @@ use crate::leader::liveness::heartbeats::HeartbeatReport;
 
 /// Minimum time in charge before handing over because of low disk space, in milliseconds. Prevents leadership from
 /// flapping between replicas whose disks are filling up.
-pub const TENURE_MS_MIN: Millis = 2_000;
+pub(crate) const TENURE_MS_MIN: Millis = 2_000;
 
 /// Returns the nodes whose disks are nearly full.
-pub fn nodes_low_on_disk(own: NodeId, is_low: bool, others: &[HeartbeatReport]) -> Vec<NodeId> {
+pub(crate) fn nodes_low_on_disk(own: NodeId, is_low: bool, others: &[HeartbeatReport]) -> Vec<NodeId> {
     let others = others.iter().filter(|t| t.storage_low).map(|t| t.node);
     let mut low: Vec<NodeId> = is_low.then_some(own).into_iter().chain(others).collect();
     low.sort_unstable();
@@ -17,7 +17,7 @@ pub fn nodes_low_on_disk(own: NodeId, is_low: bool, others: &[HeartbeatReport]) 
 }
 
 /// Picks a successor with free disk space and a broker connection. Returns None if this node should stay in charge.
-pub fn successor(is_low: bool, in_charge_ms: Millis, others: &[HeartbeatReport]) -> Option<NodeId> {
+pub(crate) fn successor(is_low: bool, in_charge_ms: Millis, others: &[HeartbeatReport]) -> Option<NodeId> {
     let has_room = |t: &&HeartbeatReport| t.listening && !t.storage_low && t.node != 0;
     others.iter().find(has_room).map(|t| t.node).filter(|_| is_low && in_charge_ms >= TENURE_MS_MIN)
 }

@@ -176,7 +176,7 @@ fn question(
 }
 
 /// Converts an instruction to the device protocol.
-pub fn to_cmd(instruction: &Instruction, epoch: Epoch, ttl_ms: Millis) -> Cmd {
+pub(crate) fn to_cmd(instruction: &Instruction, epoch: Epoch, ttl_ms: Millis) -> Cmd {
     let op = match &instruction.op {
         Op::Start(task) => protocol::Op::TaskStart(to_task(task)),
         Op::Cancel(attempt) => protocol::Op::TaskCancel(to_attempt(*attempt)),

@@ -25,11 +25,11 @@ pub(in crate::leader) struct Beat {
 pub(in crate::leader) struct WaitingBeats(BTreeMap<DeviceId, VecDeque<Beat>>);
 
 impl WaitingBeats {
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    pub fn add(&mut self, device: DeviceId, beat: Beat) {
+    pub(crate) fn add(&mut self, device: DeviceId, beat: Beat) {
         if self.0.len() < DEVICES_MAX || self.0.contains_key(&device) {
             let beats = self.0.entry(device).or_default();
             beats.drain(..(beats.len() + 1).saturating_sub(BEATS_PER_DEVICE));
@@ -38,7 +38,7 @@ impl WaitingBeats {
     }
 
     /// Returns each device's newest heartbeat among those that arrived by `covered_until`, and drops the earlier ones.
-    pub fn take_covered(&mut self, covered_until: Millis) -> Vec<(DeviceId, Beat)> {
+    pub(crate) fn take_covered(&mut self, covered_until: Millis) -> Vec<(DeviceId, Beat)> {
         let take = |(device, beats): (&DeviceId, &mut VecDeque<Beat>)| {
             let covered = beats.partition_point(|beat| beat.arrived_at <= covered_until);
             beats.drain(..covered).next_back().map(|beat| (device.clone(), beat))

@@ -24,12 +24,12 @@ impl Default for Attention {
 
 impl Attention {
     /// Records a look. Returns false if it comes too late, and so do all later calls.
-    pub fn renew(&self) -> bool {
+    pub(crate) fn renew(&self) -> bool {
         let now = boottime_ms();
         self.0.try_update(Relaxed, Relaxed, |at| (now.saturating_sub(at) < PAUSE_MS).then_some(now)).is_ok()
     }
 
-    pub fn has_lapsed(&self) -> bool {
+    pub(crate) fn has_lapsed(&self) -> bool {
         boottime_ms().saturating_sub(self.0.load(Relaxed)) >= PAUSE_MS
     }
 }

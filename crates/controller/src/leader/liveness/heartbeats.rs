@@ -43,7 +43,7 @@ pub struct HeartbeatReport {
 
 impl HeartbeatReport {
     /// Adds the replica's node ID and the state of its disk.
-    pub fn with_node_state(self, replica: &RaftNode) -> Self {
+    pub(crate) fn with_node_state(self, replica: &RaftNode) -> Self {
         Self { node: replica.node_id(), storage_low: replica.space().is_low(), ..self }
     }
 }
@@ -76,7 +76,7 @@ impl HeartbeatRecorder {
     }
 
     /// Stores the broker connections. The `report` method uses them to determine whether this replica is connected to a broker.
-    pub fn use_links(&self, links: Arc<Links>) {
+    pub(crate) fn use_links(&self, links: Arc<Links>) {
         *self.links.lock() = Some(links);
     }
 
@@ -114,7 +114,7 @@ impl HeartbeatRecorder {
     }
 
     /// Records a heartbeat. New devices are ignored once `DEVICES_MAX` devices are known.
-    pub fn record_heartbeat(&self, device: &DeviceId, beat: &Heartbeat, link: usize) {
+    pub(crate) fn record_heartbeat(&self, device: &DeviceId, beat: &Heartbeat, link: usize) {
         let mut heard = self.lock_pulses();
         let before = heard.get(device);
         if heard.len() < DEVICES_MAX || before.is_some() {
@@ -126,12 +126,6 @@ impl HeartbeatRecorder {
     fn lock_pulses(&self) -> MutexGuard<'_, BTreeMap<DeviceId, Pulse>> {
         self.heard.lock()
     }
-}
-
-/// Asks all other replicas in parallel which devices they have heard from. Replicas that do not respond in time are
-/// omitted.
-pub async fn ask_others(http: &PeerHttp, urls: &[String]) -> Vec<HeartbeatReport> {
-    ask_others_within(ASK_LIMIT, http, urls).await
 }
 
 /// Time that another replica has for its report, unless the replicas are slow.

@@ -38,7 +38,7 @@ fn span(span: &Span) -> Value {
 }
 
 /// Returns the request body for a collector. Controllers and devices appear as separate services.
-pub fn document(kitchen: &str, node: NodeId, spans: &[Span]) -> Value {
+pub(crate) fn document(kitchen: &str, node: NodeId, spans: &[Span]) -> Value {
     let node = node.to_string();
     let of = |scope: Scope, service: &str| {
         let own: Vec<Value> = spans.iter().filter(|s| s.scope == scope).map(span).collect();

@@ -10,7 +10,7 @@ use brigade_net::secret;
 
 /// The part of the system that did the work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Scope {
+pub(crate) enum Scope {
     /// The controllers.
     Kitchen,
     /// A robot, an oven or a camera.
@@ -19,7 +19,7 @@ pub enum Scope {
 
 /// One span. Times are wall-clock times in milliseconds since 1970.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Span {
+pub(crate) struct Span {
     /// ID of the order's trace: 32 hexadecimal digits.
     pub trace: String,
     /// ID of this span: 16 hexadecimal digits.
@@ -51,7 +51,7 @@ pub fn trace_id(kitchen: &str, order: &str) -> String {
 }
 
 /// Returns all spans of a closed order.
-pub fn of(kitchen: &str, archived: &ArchivedOrder) -> Vec<Span> {
+pub(crate) fn of(kitchen: &str, archived: &ArchivedOrder) -> Vec<Span> {
     let order = &archived.order;
     let trace =
         Trace { id: trace_id(kitchen, order.id.as_str()), placed_at: order.placed_at, placed_wall: order.placed_wall };

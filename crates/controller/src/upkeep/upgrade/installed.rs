@@ -30,17 +30,17 @@ pub(crate) struct Watcher {
 }
 
 impl Watcher {
-    pub fn new(program: Program, config: PathBuf) -> Self {
+    pub(crate) fn new(program: Program, config: PathBuf) -> Self {
         Self { program, config, is_due: AtomicBool::new(false) }
     }
 
     /// Returns true if the node has stopped in order to start the new program.
-    pub fn is_due(&self) -> bool {
+    pub(crate) fn is_due(&self) -> bool {
         self.is_due.load(Relaxed)
     }
 
     /// Cancels `restart` once this node has its turn.
-    pub async fn run(self: Arc<Self>, upkeep: Arc<Upkeep>, restart: CancellationToken) {
+    pub(crate) async fn run(self: Arc<Self>, upkeep: Arc<Upkeep>, restart: CancellationToken) {
         let mut handled = None;
         loop {
             sleep(ASK_EVERY).await;

@@ -68,7 +68,7 @@ pub(crate) struct Installed {
 }
 
 impl State {
-    pub fn load(data_dir: &std::path::Path) -> Self {
+    pub(crate) fn load(data_dir: &std::path::Path) -> Self {
         let postponed = switch::read_postponements(data_dir);
         Self {
             report: Mutex::new(Report { process: Some(rand::random()), postponed, ..Report::default() }),
@@ -78,13 +78,13 @@ impl State {
         }
     }
 
-    pub fn write_report(&self) -> Report {
+    pub(crate) fn write_report(&self) -> Report {
         self.report.lock().clone()
     }
 }
 
 impl Upkeep {
-    pub fn describe_upgrade(&self) -> UpgradeView {
+    pub(crate) fn describe_upgrade(&self) -> UpgradeView {
         let describe_node = |Member { node, is_responding, report, .. }: Member| {
             let mut view = NodeUpgradeView::default();
             view.node = node;

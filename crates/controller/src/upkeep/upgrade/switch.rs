@@ -52,7 +52,7 @@ fn merge_postponements(mut known: Postponements, members: &[Member], current: Ru
 
 impl Upkeep {
     /// Returns the rules that all members support, or what the switch waits for. None if there is no upgrade to finish.
-    pub fn find_finishable_rules(&self) -> Result<Option<Rules>, Obstacle> {
+    pub(crate) fn find_finishable_rules(&self) -> Result<Option<Rules>, Obstacle> {
         let current = self.node.with_kitchen(Kitchen::rules);
         let heard = self.node.watch_rules().borrow().clone();
         let Some(newest) = heard.values().copied().chain([Rules::NEWEST]).max().filter(|newest| *newest > current)
@@ -78,12 +78,12 @@ impl Upkeep {
     }
 
     /// Returns the rules to which head office may order the switch.
-    pub fn find_orderable_rules(&self) -> Option<Rules> {
+    pub(crate) fn find_orderable_rules(&self) -> Option<Rules> {
         self.node.with_kitchen(is_managed).then(|| self.find_finishable_rules().ok()?)?
     }
 
     /// Records the decision to switch, on the leader. Fails if the backup has failed.
-    pub fn decide_switch(&self, to: Rules) -> Result<(), Obstacle> {
+    pub(crate) fn decide_switch(&self, to: Rules) -> Result<(), Obstacle> {
         self.status.send_modify(|status| status.decided_rules = Some(to));
         let failure = self.upgrade.report.lock().backup_failure.clone();
         failure.map_or(Ok(()), |why| Err(Obstacle(format!("the backup is repeated each minute, because {why}"))))

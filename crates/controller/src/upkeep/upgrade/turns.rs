@@ -86,7 +86,7 @@ fn find_obstacle(scene: &Scene, record: &Record, request: &TurnRequest) -> Optio
 
 impl Upkeep {
     /// Gives a script the turn for a node's machine.
-    pub async fn grant_turn_to_script(&self, node: NodeId) -> Result<(), Obstacle> {
+    pub(crate) async fn grant_turn_to_script(&self, node: NodeId) -> Result<(), Obstacle> {
         // With an old report, a restart before the turn would count as the turn's own.
         self.collect_reports().await;
         let member = self.list_members().into_iter().find(|member| member.node == node);
@@ -94,7 +94,7 @@ impl Upkeep {
         self.grant_turn(TurnRequest { node, process, release: None }).await
     }
 
-    pub async fn grant_turn(&self, request: TurnRequest) -> Result<(), Obstacle> {
+    pub(crate) async fn grant_turn(&self, request: TurnRequest) -> Result<(), Obstacle> {
         let TurnRequest { node, process, release } = request.clone();
         let grant = |record: &mut Record| {
             find_obstacle(&self.describe_scene(), record, &request).map_or(Ok(()), |why| Err(Obstacle(why)))?;
@@ -105,7 +105,7 @@ impl Upkeep {
     }
 
     /// Changes the record, on the leader. The epoch keeps a deposed leader from overwriting its successor's change.
-    pub async fn change_record(
+    pub(crate) async fn change_record(
         &self,
         change: impl FnOnce(&mut Record) -> Result<(), Obstacle>,
     ) -> Result<(), Obstacle> {

@@ -6,7 +6,7 @@ use brigade_api::kitchen::cluster::{ClusterView, MemberView};
 const LAG_MAX: u64 = 100;
 
 /// Returns the advice. `own` is the release of `ctl` itself, which is newer than the nodes' once the package has been installed.
-pub fn advise(cluster: &ClusterView, own: &str) -> String {
+pub(crate) fn advise(cluster: &ClusterView, own: &str) -> String {
     if Some(cluster.seen_by) != cluster.leader {
         return "unknown: only the leader knows whether a restart is safe".to_owned();
     }

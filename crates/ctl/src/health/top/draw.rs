@@ -22,7 +22,7 @@ const KEYS: [(&str, &str); 6] = [
 ];
 
 /// Draws the whole screen. Any terminal size works; 80 × 24 is enough to show everything.
-pub fn draw(frame: &mut Frame, screen: &Screen) {
+pub(crate) fn draw(frame: &mut Frame, screen: &Screen) {
     let parts = Layout::vertical([Constraint::Length(3), Constraint::Fill(1), Constraint::Length(1)]);
     let [top, body, foot] = parts.areas(frame.area());
     let lines = head::lines(screen);

@@ -12,7 +12,7 @@ use crate::health::alarm;
 use crate::text;
 
 /// Returns the header lines. If there is an alarm, only the alarm is shown, because its text may need all the lines of the header.
-pub fn lines(screen: &Screen) -> Vec<Line<'static>> {
+pub(crate) fn lines(screen: &Screen) -> Vec<Line<'static>> {
     let headline = screen.seen.headline.as_ref();
     let has_level = |level| headline.is_some_and(|headline| headline.level == level);
     let line = |text: String, tone| Line::from(Span::styled(format!(" {text}"), screen.style(tone)));
@@ -24,7 +24,7 @@ pub fn lines(screen: &Screen) -> Vec<Line<'static>> {
 }
 
 /// Formats a stage's name, followed by its available and total capacity, for example `ovens 3/4`.
-pub fn stage(name: &str, capacity: UpOf) -> String {
+pub(crate) fn stage(name: &str, capacity: UpOf) -> String {
     format!("{name} {}/{}", capacity.up, capacity.of)
 }
 

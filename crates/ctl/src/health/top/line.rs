@@ -11,7 +11,7 @@ use super::screen::Screen;
 use crate::text;
 
 /// The text and display style of one cell in a column.
-pub type Cell = (String, Tone);
+pub(crate) type Cell = (String, Tone);
 
 /// Returns the pizzas in all open orders, keyed by ID.
 fn pizzas(screen: &Screen) -> BTreeMap<&str, &PizzaView> {
@@ -23,7 +23,7 @@ fn of_kind<'a>(screen: &'a Screen, kind: &'a str) -> impl Iterator<Item = &'a De
 }
 
 /// Returns the display style for a device's state.
-pub fn tone(device: &DeviceView) -> Tone {
+pub(crate) fn tone(device: &DeviceView) -> Tone {
     match device.state.as_str() {
         "BUSY" => Tone::Good,
         "IDLE" => Tone::Plain,
@@ -34,7 +34,7 @@ pub fn tone(device: &DeviceView) -> Tone {
 }
 
 /// Describes the work on a lane, for example `bake 43.1.0`.
-pub fn work(lane: &LaneView) -> String {
+pub(crate) fn work(lane: &LaneView) -> String {
     let attempt = lane.attempts.first().map_or("", String::as_str);
     let task = attempt.split('#').next().unwrap_or_default();
     match (task.split_once('-'), lane.content.as_deref()) {
@@ -50,7 +50,7 @@ fn name(device: &DeviceView, lane: &LaneView, many: bool) -> String {
 }
 
 /// Returns one row per lane for every robot or camera of the given kind.
-pub fn robots(screen: &Screen, kind: &str) -> Vec<Cell> {
+pub(crate) fn robots(screen: &Screen, kind: &str) -> Vec<Cell> {
     let of = |device: &DeviceView| {
         let many = device.lanes.len() > 1;
         let row = |lane: &LaneView| {
@@ -67,7 +67,7 @@ pub fn robots(screen: &Screen, kind: &str) -> Vec<Cell> {
 
 /// Returns one row per oven slot. An occupied slot shows the remaining baking time. Once the pizza is baked, the slot shows the time until
 /// the pizza burns or falls off the conveyor.
-pub fn ovens(screen: &Screen) -> Vec<Cell> {
+pub(crate) fn ovens(screen: &Screen) -> Vec<Cell> {
     let pizzas = pizzas(screen);
     let of = |oven: &DeviceView| {
         let many = oven.lanes.len() > 1;

@@ -22,7 +22,7 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// State of the kitchen, as returned by one replica's API.
 #[derive(Clone, Debug, Default)]
-pub struct Seen {
+pub(crate) struct Seen {
     /// The replica's URL and its whole responses, for `--json`.
     pub json: Value,
     /// `/v1/cluster`
@@ -46,7 +46,7 @@ pub struct Seen {
 
 impl Seen {
     /// Parses the responses in `json`. They don't include the headline and the readiness.
-    pub fn parse(json: Value) -> Result<Self, String> {
+    pub(crate) fn parse(json: Value) -> Result<Self, String> {
         Ok(Self {
             cluster: parse(&json["cluster"])?,
             kitchen: parse(&json["kitchen"])?,
@@ -66,7 +66,7 @@ fn parse<T: DeserializeOwned>(json: &Value) -> Result<T, String> {
 }
 
 /// Tracks the known replicas and which one to read from next.
-pub struct Link<'a> {
+pub(crate) struct Link<'a> {
     client: &'a Client,
     urls: Vec<String>,
     at: usize,
@@ -78,12 +78,12 @@ pub struct Link<'a> {
 
 impl<'a> Link<'a> {
     /// Starts with the replicas given on the command line.
-    pub fn new(client: &'a Client) -> Self {
+    pub(crate) fn new(client: &'a Client) -> Self {
         Self { client, urls: client.urls().to_vec(), at: 0, leader: None, failed: BTreeSet::new() }
     }
 
     /// Reads from the first replica that reports a leader, falling back to any replica that responds. Errors are user-facing messages.
-    pub async fn read(&mut self) -> Result<Seen, String> {
+    pub(crate) async fn read(&mut self) -> Result<Seen, String> {
         let (mut leaderless, mut why) = (None, String::new());
         for _ in 0..self.urls.len() {
             let url = self.urls[self.at].clone();

@@ -6,7 +6,7 @@ use super::screen::Screen;
 
 /// Semantic style of a piece of text.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Tone {
+pub(crate) enum Tone {
     /// Normal.
     #[default]
     Plain,
@@ -24,7 +24,7 @@ pub enum Tone {
 
 impl Screen {
     /// Returns the style for a tone. The whole screen is dimmed while its data is stale.
-    pub fn style(&self, tone: Tone) -> Style {
+    pub(crate) fn style(&self, tone: Tone) -> Style {
         let style = match (tone, self.has_colours) {
             (Tone::Plain, _) => Style::new(),
             (Tone::Good, true) => Style::new().fg(Color::Green),

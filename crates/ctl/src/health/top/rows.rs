@@ -13,10 +13,10 @@ use super::screen::Screen;
 use crate::{span, text};
 
 /// A row's cells and its display style (`Tone`).
-pub type Row = (Vec<String>, Tone);
+pub(crate) type Row = (Vec<String>, Tone);
 
 /// A table in a pane.
-pub struct Table {
+pub(crate) struct Table {
     /// Names of the columns.
     pub head: Vec<&'static str>,
     /// Widths of the columns in characters. A column with width 0 fills the remaining space.
@@ -25,7 +25,7 @@ pub struct Table {
 }
 
 /// Formats a countdown, subtracting the time that has passed since the data was fetched.
-pub fn remaining(screen: &Screen, ms: Option<i64>) -> String {
+pub(crate) fn remaining(screen: &Screen, ms: Option<i64>) -> String {
     span(ms.map(|ms| ms.saturating_sub(screen.age_ms)))
 }
 
@@ -35,7 +35,7 @@ fn elapsed(screen: &Screen, ms: Option<i64>) -> String {
 }
 
 /// Returns the open orders, oldest first.
-pub fn orders(screen: &Screen) -> Table {
+pub(crate) fn orders(screen: &Screen) -> Table {
     let row = |order: &OrderView| {
         let pizzas = &order.pizzas;
         let packed = pizzas.iter().filter(|pizza| pizza.state == "PACKED").count();
@@ -77,7 +77,7 @@ fn states(pizzas: &[PizzaView]) -> String {
 }
 
 /// Returns all devices.
-pub fn devices(screen: &Screen) -> Table {
+pub(crate) fn devices(screen: &Screen) -> Table {
     let row = |device: &DeviceView| {
         let work = device.lanes.iter().map(line::work).filter(|work| !work.is_empty()).collect::<Vec<_>>().join(", ");
         let done = format!("{}/{}", device.successes_total, device.failures_total);
@@ -99,7 +99,7 @@ pub fn devices(screen: &Screen) -> Table {
 }
 
 /// Returns the replicas and brokers, as seen by the replica that served the request.
-pub fn cluster(screen: &Screen) -> Table {
+pub(crate) fn cluster(screen: &Screen) -> Table {
     let cluster = &screen.seen.cluster;
     let member = |member: &MemberView| {
         let lag = member.lag;
@@ -127,7 +127,7 @@ pub fn cluster(screen: &Screen) -> Table {
 
 /// Returns the open incidents. If `with_details` is true, each incident gets a second line of text. That line shows its age, the possible
 /// decisions, and the time until the kitchen decides automatically.
-pub fn questions(screen: &Screen, with_details: bool) -> Vec<String> {
+pub(crate) fn questions(screen: &Screen, with_details: bool) -> Vec<String> {
     let one = |incident: &IncidentView| {
         let question = format!("{:>3} {}", incident.id, text(&incident.question));
         let more = format!(

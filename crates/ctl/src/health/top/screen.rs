@@ -6,7 +6,7 @@ use super::link::Seen;
 
 /// Content of the screen below the three-line header.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Pane {
+pub(crate) enum Pane {
     /// Overview.
     #[default]
     Kitchen,
@@ -21,7 +21,7 @@ pub enum Pane {
 }
 
 /// All panes, ordered by shortcut key.
-pub const PANES: [(Pane, &str); 5] = [
+pub(crate) const PANES: [(Pane, &str); 5] = [
     (Pane::Kitchen, "kitchen"),
     (Pane::Orders, "orders"),
     (Pane::Devices, "devices"),
@@ -31,7 +31,7 @@ pub const PANES: [(Pane, &str); 5] = [
 
 /// All state needed to draw a frame.
 #[derive(Clone, Debug, Default)]
-pub struct Screen {
+pub(crate) struct Screen {
     /// Result of the last successful read.
     pub seen: Seen,
     /// Age of `seen`, in milliseconds.
@@ -48,7 +48,7 @@ pub struct Screen {
 
 impl Screen {
     /// Handles a key. Returns false if the view should close.
-    pub fn press(&mut self, key: KeyEvent) -> bool {
+    pub(crate) fn press(&mut self, key: KeyEvent) -> bool {
         let is_control = key.modifiers.contains(KeyModifiers::CONTROL);
         match key.code {
             KeyCode::Char('c') if is_control => return false,

@@ -16,7 +16,7 @@ use super::screen::Screen;
 const POLL: Duration = Duration::from_millis(100);
 
 /// Input from the terminal.
-pub enum Input {
+pub(crate) enum Input {
     /// A key was pressed.
     Key(KeyEvent),
     /// The terminal was resized.
@@ -24,14 +24,14 @@ pub enum Input {
 }
 
 /// Guard that owns the terminal and restores it when dropped.
-pub struct Terminal {
+pub(crate) struct Terminal {
     terminal: DefaultTerminal,
     ended: Arc<AtomicBool>,
 }
 
 impl Terminal {
     /// Sets up the terminal. If the program panics, the terminal is restored before the message is printed.
-    pub fn open() -> io::Result<(Self, mpsc::Receiver<Input>)> {
+    pub(crate) fn open() -> io::Result<(Self, mpsc::Receiver<Input>)> {
         let terminal = ratatui::try_init()?;
         // Input is dropped once 16 events are queued. This is rare, because redrawing is faster than typing.
         let (inputs, received) = mpsc::channel(16);
@@ -44,7 +44,7 @@ impl Terminal {
         Ok((Self { terminal, ended }, received))
     }
 
-    pub fn show(&mut self, screen: &Screen) -> io::Result<()> {
+    pub(crate) fn show(&mut self, screen: &Screen) -> io::Result<()> {
         self.terminal.draw(|frame| draw(frame, screen)).map(drop)
     }
 }

@@ -15,7 +15,7 @@ const HEADER: (&str, &str) = ("format,seq,", ",previous,hash");
 
 /// Summary of an intact chain.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Checked {
+pub(crate) struct Checked {
     /// Number of records in the file.
     pub records: u64,
     /// Sequence number of the first record; 0 in an empty file.
@@ -27,7 +27,7 @@ pub struct Checked {
 }
 
 /// Verifies a file. If the chain is broken, the inner error describes the first problem and gives its line number.
-pub fn check(mut file: impl BufRead) -> io::Result<Result<Checked, String>> {
+pub(crate) fn check(mut file: impl BufRead) -> io::Result<Result<Checked, String>> {
     let mut checked = Checked { records: 0, first: 0, last: 0, hash: GENESIS.to_owned() };
     let mut lines = std::iter::from_fn(|| read_line(&mut file).transpose());
     let header = lines.next().transpose()?.unwrap_or_default();

@@ -11,7 +11,7 @@ const STEP_C: u32 = 10;
 
 impl Recipe {
     /// Returns true if the recipe may be baked at this temperature, in degrees Celsius.
-    pub fn bakes_at(&self, celsius: i32) -> bool {
+    pub(crate) fn bakes_at(&self, celsius: i32) -> bool {
         let range = self.bake_temp_c.unwrap_or_default();
         (range.min..=range.max).contains(&celsius)
     }

@@ -107,7 +107,7 @@ impl Kitchen {
     }
 
     /// Returns the conflicts of one item, including the accepted ones. `made` has the allergens with which it was made.
-    pub fn list_item_conflicts(&self, allergy: &Allergy, item: &Item, made: Statement) -> Vec<Conflict> {
+    pub(crate) fn list_item_conflicts(&self, allergy: &Allergy, item: &Item, made: Statement) -> Vec<Conflict> {
         allergy.list_conflicts(item, &self.extend_statement(item, made))
     }
 

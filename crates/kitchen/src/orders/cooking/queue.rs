@@ -33,21 +33,21 @@ impl PartialEq for Queue {
 }
 
 impl Queue {
-    pub fn insert(&mut self, key: QueueKey) {
+    pub(crate) fn insert(&mut self, key: QueueKey) {
         if self.keys.insert(key) {
             self.changed_at(key);
         }
     }
 
     /// Removes a pizza if it is in the queue.
-    pub fn remove(&mut self, key: QueueKey) {
+    pub(crate) fn remove(&mut self, key: QueueKey) {
         if self.keys.remove(&key) {
             self.changed_at(key);
         }
     }
 
     /// Invalidates the cached total after a recipe change.
-    pub fn recipes_changed(&mut self) {
+    pub(crate) fn recipes_changed(&mut self) {
         self.cached.take();
     }
 
@@ -59,7 +59,7 @@ impl Queue {
     }
 
     /// Returns the total work required by the `LOOK_AHEAD` most urgent pizzas.
-    pub fn most_urgent_work<'r>(&self, recipe_of: impl Fn(PizzaId) -> Option<&'r Recipe>) -> Mix {
+    pub(crate) fn most_urgent_work<'r>(&self, recipe_of: impl Fn(PizzaId) -> Option<&'r Recipe>) -> Mix {
         let sum_up = || {
             let some = self.keys.iter().take(LOOK_AHEAD);
             let last = self.keys.iter().nth(LOOK_AHEAD - 1).copied();
@@ -69,16 +69,16 @@ impl Queue {
     }
 
     /// Returns all pizzas, most urgent first.
-    pub fn iter(&self) -> btree_set::Iter<'_, QueueKey> {
+    pub(crate) fn iter(&self) -> btree_set::Iter<'_, QueueKey> {
         self.keys.iter()
     }
 
     /// Returns the most urgent pizza.
-    pub fn first(&self) -> Option<&QueueKey> {
+    pub(crate) fn first(&self) -> Option<&QueueKey> {
         self.keys.first()
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.keys.is_empty()
     }
 }

@@ -6,7 +6,7 @@
 pub(super) mod holding;
 pub(super) mod late_hand_outs;
 pub mod printing;
-pub mod reopening;
+pub(crate) mod reopening;
 pub mod sides;
 
 use std::collections::BTreeSet;

@@ -19,7 +19,7 @@ const ANSWER_MS: Millis = 300_000;
 
 impl Pizza {
     /// Returns true if the oven has reported a good bake, or a camera or a person has seen one.
-    pub fn is_bake_confirmed(&self) -> bool {
+    pub(crate) fn is_bake_confirmed(&self) -> bool {
         let is_reported =
             self.history.iter().any(|past| past.job == Job::Bake && past.outcome.starts_with("SUCCEEDED"));
         let is_passed = |own: &Judgement| own.job == Job::InspectBake && own.verdict == Some(Verdict::Pass);

@@ -24,7 +24,7 @@ pub(super) use events::record_late_hand_out;
 pub use record::{COLUMNS, FORMAT};
 
 /// The `format` of a record that describes a cleaning or a late hand-out instead of the making of a pizza. It has the same columns.
-pub const CLEANING_FORMAT: u32 = 3;
+pub(crate) const CLEANING_FORMAT: u32 = 3;
 
 /// The value that the first record stores as the hash of its predecessor.
 pub const GENESIS: &str = "0000000000000000000000000000000000000000000000000000000000000000";

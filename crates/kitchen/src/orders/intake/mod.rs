@@ -5,7 +5,7 @@ pub(super) mod cancelling;
 pub mod changes;
 pub(super) mod closing;
 pub(super) mod days;
-pub mod editing;
+pub(crate) mod editing;
 pub(super) mod handing_out;
 pub(super) mod identity;
 pub(super) mod later;

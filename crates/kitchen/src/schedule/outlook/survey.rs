@@ -33,12 +33,12 @@ pub(super) struct Survey<'k> {
 
 impl<'k> Survey<'k> {
     /// Collects the state of the devices and of the pizzas in progress. Only the pizzas in `ready` can be loaded now.
-    pub fn new(kitchen: &'k Kitchen, ready: &[PizzaId]) -> Self {
+    pub(crate) fn new(kitchen: &'k Kitchen, ready: &[PizzaId]) -> Self {
         Self::collect(kitchen, ready, false)
     }
 
     /// Like `new`, for the plan that decides which pizzas are loaded.
-    pub fn for_decision(kitchen: &'k Kitchen, ready: &[PizzaId]) -> Self {
+    pub(crate) fn for_decision(kitchen: &'k Kitchen, ready: &[PizzaId]) -> Self {
         Self::collect(kitchen, ready, true)
     }
 
@@ -128,7 +128,7 @@ impl<'k> Survey<'k> {
     }
 
     /// Adds a queued pizza. A robot that has already failed to make this pizza is excluded, unless no other robot is available.
-    pub fn add_queued(&mut self, pizza: &'k Pizza) {
+    pub(crate) fn add_queued(&mut self, pizza: &'k Pizza) {
         let kitchen = self.kitchen;
         let Some(recipe) = kitchen.recipes.for_pizza(pizza) else { return };
         let robots = || self.loaders.iter().map(|loader| loader.device);
@@ -244,11 +244,11 @@ impl<'k> Survey<'k> {
         Some(())
     }
 
-    pub fn shuns(&self, robot: &crate::Device) -> bool {
+    pub(crate) fn shuns(&self, robot: &crate::Device) -> bool {
         self.shuns_doubtful && devices::is_doubtful(self.kitchen, robot, None)
     }
 
-    pub fn find_robot(&self, id: &crate::DeviceId) -> Option<usize> {
+    pub(crate) fn find_robot(&self, id: &crate::DeviceId) -> Option<usize> {
         self.robots.iter().position(|robot| robot.device.id == *id)
     }
 
@@ -259,7 +259,7 @@ impl<'k> Survey<'k> {
 
     /// Returns the recipe's index in the planner's input, adding the recipe if necessary. `allowed` specifies which grippers may be used,
     /// with one element per gripper. It is empty for a pizza that only needs an after-oven robot.
-    pub fn index_recipe(&mut self, recipe: &'k Recipe, allowed: Vec<bool>) -> usize {
+    pub(crate) fn index_recipe(&mut self, recipe: &'k Recipe, allowed: Vec<bool>) -> usize {
         if let Some(n) = self.recipes.iter().position(|known| std::ptr::eq(known.0, recipe) && known.1 == allowed) {
             return n;
         }
@@ -282,7 +282,7 @@ impl<'k> Survey<'k> {
         self.recipes.len() - 1
     }
 
-    pub fn index_order(&mut self, pizza: &Pizza) -> usize {
+    pub(crate) fn index_order(&mut self, pizza: &Pizza) -> usize {
         if let Some(n) = self.orders.iter().position(|number| *number == pizza.id.order) {
             return n;
         }
@@ -305,7 +305,7 @@ impl<'k> Survey<'k> {
     }
 
     /// Returns the jobs in the same sequence as in the stored plan. New jobs come last.
-    pub fn steps_in_stored_order(&self) -> Vec<Step> {
+    pub(crate) fn steps_in_stored_order(&self) -> Vec<Step> {
         let stored = super::list_planned_steps(self.kitchen);
         let recall = |job: usize| {
             let position = self.jobs.get(job).and_then(|pizza| stored.iter().position(|step| step.pizza == pizza.id));

@@ -22,7 +22,7 @@ pub(super) struct Station<'k> {
 }
 
 impl<'k> Station<'k> {
-    pub fn new(kitchen: &'k Kitchen, device: &'k Device, work: Action, transfer: Option<Action>) -> Self {
+    pub(crate) fn new(kitchen: &'k Kitchen, device: &'k Device, work: Action, transfer: Option<Action>) -> Self {
         let read = |learned: Option<&Learned>| learned.map(|l| l.overall.variation).unwrap_or_default();
         let refine = |action, own| read(kitchen.learned.get(&(None, action))).refine(read(own));
         let own = kitchen.learned.find(&device.id, work);
@@ -48,13 +48,13 @@ impl<'k> Station<'k> {
         Time { mean: time.mean.max(self.declared_ms.min(crate::recipe::SPAN_MS_MAX) as Ms), ..time }
     }
 
-    pub fn estimate_prep(&self, recipe: &Recipe) -> Prep {
+    pub(crate) fn estimate_prep(&self, recipe: &Recipe) -> Prep {
         Prep { time: self.estimate_work(recipe, recipe.prep_ms), load_ms: self.estimate_transfer(recipe).mean }
     }
 
     /// Estimates the timing of a bake. `load_ms` is the time that the slowest robot takes to load the oven. This time matters for conveyor
     /// ovens, because the belt may start moving the pizza before loading has finished.
-    pub fn estimate_bake(&self, recipe: &Recipe, load_ms: Ms) -> Bake {
+    pub(crate) fn estimate_bake(&self, recipe: &Recipe, load_ms: Ms) -> Bake {
         let belt = self.device.facts.conveyor;
         let recipe = adapt_recipe(recipe, belt);
         let timer = recipe.bake_ms as Ms;
@@ -66,7 +66,7 @@ impl<'k> Station<'k> {
         }
     }
 
-    pub fn estimate_exit(&self, recipe: &Recipe) -> Exit {
+    pub(crate) fn estimate_exit(&self, recipe: &Recipe) -> Exit {
         let verdict_ms = if recipe.gates.bake == Gate::None { 0 } else { VERDICT_MS as Ms };
         let release =
             if self.passes { self.estimate_transfer(recipe) } else { self.estimate_work(recipe, recipe.finish_ms) };

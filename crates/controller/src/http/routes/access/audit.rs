@@ -32,7 +32,7 @@ const CLOCK_SKEW_MS_MAX: u64 = 600_000;
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub struct AuditQuery {
+pub(crate) struct AuditQuery {
     /// Return only requests by this actor: either the name of the token, or the complete `actor` of a record, such as `tablet: ann`.
     #[serde(default)]
     actor: Option<String>,
@@ -103,7 +103,10 @@ impl Wanted {
     responses((status = 200, body = AuditPage)),
     extensions(("x-problems" = json!([Kind::Storage]))),
 )]
-pub async fn list(State(api): State<Api>, Query(query): Query<AuditQuery>) -> Result<Answer<AuditPage>, Problem> {
+pub(crate) async fn list(
+    State(api): State<Api>,
+    Query(query): Query<AuditQuery>,
+) -> Result<Answer<AuditPage>, Problem> {
     let limit = page_limit(query.limit, 50, PAGE_MAX)?;
     let (from, to) = api.read_calendar().parse_period(query.from.as_deref(), query.to.as_deref())?;
     let (from, to) = (from.unwrap_or(0), to.unwrap_or(u64::MAX));

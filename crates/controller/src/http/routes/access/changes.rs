@@ -11,7 +11,7 @@ const VALUE_LENGTH_MAX: usize = 80;
 
 /// Describes the fields whose values differ, except for the fields in `except`. Returns an empty string if nothing
 /// differs.
-pub fn changes<T: Serialize>(before: &T, after: &T, except: &[&str]) -> String {
+pub(crate) fn changes<T: Serialize>(before: &T, after: &T, except: &[&str]) -> String {
     let (before, after) = (fields(before), fields(after));
     let differs = after.iter().filter(|(name, value)| before.get(*name) != Some(*value) && !except.contains(&&***name));
     let old = |name: &str| shown(before.get(name).unwrap_or(&Value::Null));

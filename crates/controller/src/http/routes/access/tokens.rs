@@ -25,7 +25,7 @@ use brigade_protocol::Id as IdText;
 /// A request to add an API token. The token's ID is taken from the `Idempotency-Key` header.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct NewTokenBody {
+pub(crate) struct NewTokenBody {
     /// Name of the owner: 1 to 48 letters, digits and `_ . @ -`. The audit log uses this name.
     #[schema(max_length = 48, pattern = r"^[\w.@-]{1,48}$", example = "ann")]
     pub name: String,
@@ -46,7 +46,7 @@ pub struct NewTokenBody {
     tag = "access",
     responses((status = 200, body = AccessView)),
 )]
-pub async fn access(State(api): State<Api>, caller: Caller) -> JsonBody<AccessView> {
+pub(crate) async fn access(State(api): State<Api>, caller: Caller) -> JsonBody<AccessView> {
     JsonBody(describe_access(&caller, api.sources().access.mode == Mode::Open))
 }
 
@@ -59,7 +59,7 @@ pub async fn access(State(api): State<Api>, caller: Caller) -> JsonBody<AccessVi
     params(Plain),
     responses((status = 200, body = Items<TokenView>)),
 )]
-pub async fn list(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answer<Items<TokenView>>, Problem> {
+pub(crate) async fn list(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answer<Items<TokenView>>, Problem> {
     let wall = wall_ms();
     let read = api.read(q.consistency, |kitchen, _| kitchen.tokens().map(|t| describe_token(t, wall)).collect());
     Ok(read.await?.map(|items| Items { items }))
@@ -90,7 +90,7 @@ pub async fn list(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answ
         Kind::MissingIdempotencyKey, Kind::BadId, Kind::RulesTooOld, Kind::IdempotencyKeyReused,
     ]))),
 )]
-pub async fn add(
+pub(crate) async fn add(
     State(api): State<Api>,
     requester: Requester,
     headers: HeaderMap,
@@ -123,7 +123,7 @@ pub async fn add(
     responses((status = 200, body = TokenView)),
     extensions(("x-problems" = json!([Kind::UnknownToken, Kind::LastAdmin]))),
 )]
-pub async fn revoke(
+pub(crate) async fn revoke(
     State(api): State<Api>,
     caller: Caller,
     requester: Requester,

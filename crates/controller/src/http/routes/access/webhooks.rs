@@ -27,7 +27,7 @@ use crate::http::state::Api;
     responses((status = 200, body = Webhooks)),
     extensions(("x-problems" = json!([Kind::NoQuorum, Kind::Stopping]))),
 )]
-pub async fn list(State(api): State<Api>) -> Result<Answer<Webhooks>, Problem> {
+pub(crate) async fn list(State(api): State<Api>) -> Result<Answer<Webhooks>, Problem> {
     let read = api.read(Consistency::Linearizable, |kitchen, _| {
         kitchen
             .webhooks()
@@ -54,7 +54,7 @@ pub async fn list(State(api): State<Api>) -> Result<Answer<Webhooks>, Problem> {
     ),
     extensions(("x-problems" = json!([Kind::WebhookTarget, Kind::UnknownWebhook, Kind::RulesTooOld]))),
 )]
-pub async fn put(
+pub(crate) async fn put(
     State(api): State<Api>,
     requester: Requester,
     Id(id): Id<IdText>,
@@ -83,7 +83,7 @@ pub async fn put(
     responses((status = 200, body = WebhookView)),
     extensions(("x-problems" = json!([Kind::UnknownWebhook, Kind::RulesTooOld]))),
 )]
-pub async fn remove(
+pub(crate) async fn remove(
     State(api): State<Api>,
     requester: Requester,
     Id(id): Id<IdText>,
@@ -104,7 +104,7 @@ pub async fn remove(
     responses((status = 200, body = WebhookDeliveries)),
     extensions(("x-problems" = json!([Kind::UnknownWebhook, Kind::NoQuorum, Kind::Stopping]))),
 )]
-pub async fn list_deliveries(
+pub(crate) async fn list_deliveries(
     State(api): State<Api>,
     Id(id): Id<IdText>,
     Query(query): Query<DeliveryQuery>,
@@ -134,7 +134,7 @@ pub async fn list_deliveries(
     responses((status = 200, body = WebhookView)),
     extensions(("x-problems" = json!([Kind::UnknownWebhook, Kind::UnknownDelivery, Kind::RulesTooOld]))),
 )]
-pub async fn redeliver(
+pub(crate) async fn redeliver(
     State(api): State<Api>,
     requester: Requester,
     Id(id): Id<IdText>,

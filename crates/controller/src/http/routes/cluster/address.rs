@@ -31,7 +31,7 @@ const ADDRESS_LENGTH_MAX: usize = 259;
     responses((status = 200, body = ClusterView)),
     extensions(("x-problems" = json!([Kind::MembersUnchanged]))),
 )]
-pub async fn set(
+pub(crate) async fn set(
     State(api): State<Api>,
     requester: Requester,
     Json(body): Json<AddressBody>,

@@ -46,7 +46,7 @@ fn change_limits(api: &Api) -> Result<ChangeLimits, Problem> {
 #[derive(Clone, Copy, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub struct Wait {
+pub(crate) struct Wait {
     /// Maximum time to wait if the kitchen has no outcomes to report, in milliseconds. Capped at 6000.
     #[serde(default)]
     wait_ms: u64,
@@ -64,7 +64,7 @@ pub struct Wait {
         Kind::NotPolled, Kind::TooLarge, Kind::NoLeader, Kind::NoQuorum, Kind::OutcomeUnknown, Kind::Stopping,
     ]))),
 )]
-pub async fn ask(
+pub(crate) async fn ask(
     State(api): State<Api>,
     caller: Caller,
     Query(wait): Query<Wait>,
@@ -114,7 +114,7 @@ pub async fn ask(
     responses((status = 204, description = "The kitchen has processed the answer.")),
     extensions(("x-problems" = json!([Kind::NotPolled]))),
 )]
-pub async fn answer(
+pub(crate) async fn answer(
     State(api): State<Api>,
     requester: Requester,
     Json(answer): Json<ExchangeAnswer>,

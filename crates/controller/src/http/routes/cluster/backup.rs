@@ -38,7 +38,7 @@ const WAITING_MAX: usize = 4;
         ),
     ),
 )]
-pub async fn back_up(State(api): State<Api>, caller: Caller) -> Result<Response, Problem> {
+pub(crate) async fn back_up(State(api): State<Api>, caller: Caller) -> Result<Response, Problem> {
     if !may_read(&api, &caller) {
         return Err(Problem::new(Kind::Forbidden, "the backup contains webhook secrets: use a root token"));
     }

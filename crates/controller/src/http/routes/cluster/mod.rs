@@ -40,7 +40,7 @@ use address::check_address;
     tag = "cluster",
     responses((status = 200, body = ClusterView)),
 )]
-pub async fn show(State(api): State<Api>) -> Answer<ClusterView> {
+pub(crate) async fn show(State(api): State<Api>) -> Answer<ClusterView> {
     let (mut status, index) = (api.node().status(), api.node().applied_index());
     status.leader.take_if(|_| api.is_isolated());
     let options = api.node().options();
@@ -121,7 +121,7 @@ fn tenure(api: &Api) -> TenureView {
     responses((status = 200, body = TransferView)),
     extensions(("x-problems" = json!([Kind::NoSuchVoter, Kind::NobodyElse, Kind::TransferFailed]))),
 )]
-pub async fn transfer(
+pub(crate) async fn transfer(
     State(api): State<Api>,
     requester: Requester,
     MaybeJson(body): MaybeJson<TransferBody>,
@@ -162,7 +162,7 @@ const JOIN_WAIT: Duration = Duration::from_secs(5);
     responses((status = 200, body = ClusterView)),
     extensions(("x-problems" = json!([Kind::MembersUnchanged, Kind::QuorumAtRisk, Kind::CatchingUp]))),
 )]
-pub async fn join(
+pub(crate) async fn join(
     State(api): State<Api>,
     requester: Requester,
     Json(body): Json<JoinBody>,
@@ -205,7 +205,7 @@ pub(in crate::http) async fn changed(
     responses((status = 200, body = ClusterView)),
     extensions(("x-problems" = json!([Kind::MembersUnchanged, Kind::NobodyElse, Kind::QuorumAtRisk]))),
 )]
-pub async fn leave(
+pub(crate) async fn leave(
     State(api): State<Api>,
     requester: Requester,
     Json(body): Json<LeaveBody>,
@@ -240,7 +240,7 @@ pub async fn leave(
     responses((status = 200, body = ClusterView)),
     extensions(("x-problems" = json!([Kind::MembersUnchanged, Kind::NobodyElse, Kind::QuorumAtRisk, Kind::CatchingUp]))),
 )]
-pub async fn replace(
+pub(crate) async fn replace(
     State(api): State<Api>,
     requester: Requester,
     Json(body): Json<ReplaceBody>,
@@ -270,7 +270,7 @@ pub async fn replace(
     responses((status = 200, body = ClusterView)),
     extensions(("x-problems" = json!([Kind::MembersUnchanged, Kind::NobodyElse]))),
 )]
-pub async fn maintenance(
+pub(crate) async fn maintenance(
     State(api): State<Api>,
     requester: Requester,
     Json(body): Json<MaintenanceBody>,

@@ -30,7 +30,7 @@ impl From<Obstacle> for Problem {
     tag = "cluster",
     responses((status = 200, body = UpgradeView)),
 )]
-pub async fn show(State(api): State<Api>) -> Answer<UpgradeView> {
+pub(crate) async fn show(State(api): State<Api>) -> Answer<UpgradeView> {
     let view = api.0.upkeep.as_deref().map(Upkeep::describe_upgrade).unwrap_or_default();
     api.read_now(|_, _| view)
 }
@@ -47,7 +47,7 @@ pub async fn show(State(api): State<Api>) -> Answer<UpgradeView> {
     responses((status = 200, body = UpgradeView)),
     extensions(("x-problems" = json!([Kind::UpgradeWaits]))),
 )]
-pub async fn set_restarts(
+pub(crate) async fn set_restarts(
     State(api): State<Api>,
     requester: Requester,
     Json(RestartsBody { restarts, .. }): Json<RestartsBody>,
@@ -77,7 +77,7 @@ pub async fn set_restarts(
     responses((status = 200, body = UpgradeView)),
     extensions(("x-problems" = json!([Kind::UpgradeWaits]))),
 )]
-pub async fn take_turn(
+pub(crate) async fn take_turn(
     State(api): State<Api>,
     requester: Requester,
     Json(TurnBody { node, .. }): Json<TurnBody>,
@@ -102,7 +102,7 @@ pub async fn take_turn(
     responses((status = 200, body = UpgradeView)),
     extensions(("x-problems" = json!([Kind::UpgradeWaits]))),
 )]
-pub async fn finish(State(api): State<Api>, requester: Requester) -> Result<Answer<UpgradeView>, Problem> {
+pub(crate) async fn finish(State(api): State<Api>, requester: Requester) -> Result<Answer<UpgradeView>, Problem> {
     let upkeep = find_upkeep(&api)?;
     if let Some(to) = upkeep.find_finishable_rules()? {
         if api.0.status.borrow().decided_rules != Some(to) {

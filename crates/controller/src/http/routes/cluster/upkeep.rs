@@ -22,7 +22,7 @@ use crate::upkeep::{Member, Upkeep};
     tag = "cluster",
     responses((status = 200, body = BackupsView)),
 )]
-pub async fn show_backups(State(api): State<Api>, caller: Caller) -> Answer<BackupsView> {
+pub(crate) async fn show_backups(State(api): State<Api>, caller: Caller) -> Answer<BackupsView> {
     let mut view = describe_backups(&api);
     // A command and its messages may contain a password.
     if !caller.is_permitted_by(Who::Roles(&[])) {
@@ -41,7 +41,7 @@ pub async fn show_backups(State(api): State<Api>, caller: Caller) -> Answer<Back
     tag = "cluster",
     responses((status = 200, body = BackupRequestView)),
 )]
-pub async fn request_backups(State(api): State<Api>) -> Answer<BackupRequestView> {
+pub(crate) async fn request_backups(State(api): State<Api>) -> Answer<BackupRequestView> {
     let number = futures::future::OptionFuture::from(api.0.upkeep.as_deref().map(Upkeep::request_backups)).await;
     api.read_now(|_, _| BackupRequestView::new(number.unwrap_or(0)))
 }
@@ -96,7 +96,7 @@ fn describe_member(Member { node, is_witness, is_responding, report }: Member) -
     tag = "monitoring",
     responses((status = 200, body = Vec<TargetView>)),
 )]
-pub async fn list_targets(State(api): State<Api>) -> Json<Vec<TargetView>> {
+pub(crate) async fn list_targets(State(api): State<Api>) -> Json<Vec<TargetView>> {
     let describe = |address| TargetView::new(address, api.sources().cluster.kitchen.clone());
     Json(peers::addresses(&api).into_iter().map(describe).collect())
 }

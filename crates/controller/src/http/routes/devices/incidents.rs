@@ -20,7 +20,7 @@ use crate::http::views::incident::{
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub struct ListQuery {
+pub(crate) struct ListQuery {
     /// If true, return only open incidents. If false, return only resolved ones. Default: both.
     #[serde(default)]
     open: Option<bool>,
@@ -39,7 +39,10 @@ pub struct ListQuery {
     params(ListQuery),
     responses((status = 200, body = Items<IncidentView>)),
 )]
-pub async fn list(State(api): State<Api>, Query(q): Query<ListQuery>) -> Result<Answer<Items<IncidentView>>, Problem> {
+pub(crate) async fn list(
+    State(api): State<Api>,
+    Query(q): Query<ListQuery>,
+) -> Result<Answer<Items<IncidentView>>, Problem> {
     let is_isolated = api.is_isolated();
     let read = api.read(q.consistency, |kitchen, now| {
         let incidents = kitchen.incidents().filter(|i| q.open.is_none_or(|open| open == i.answer.is_none()));
@@ -60,7 +63,7 @@ pub async fn list(State(api): State<Api>, Query(q): Query<ListQuery>) -> Result<
     responses((status = 200, body = IncidentView)),
     extensions(("x-problems" = json!([Kind::UnknownIncident, Kind::UnknownDevice]))),
 )]
-pub async fn decide(
+pub(crate) async fn decide(
     State(api): State<Api>,
     requester: Requester,
     Id(id): Id<u64>,
@@ -119,7 +122,7 @@ fn show_incident(api: &Api, id: u64) -> Result<Answer<IncidentView>, Problem> {
     params(Plain),
     responses((status = 200, body = Items<EscalationView>)),
 )]
-pub async fn escalations(
+pub(crate) async fn escalations(
     State(api): State<Api>,
     Query(query): Query<Plain>,
 ) -> Result<Answer<Items<EscalationView>>, Problem> {

@@ -24,7 +24,7 @@ use overrides::{OverrideBody, build_override_context};
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub struct ListQuery {
+pub(crate) struct ListQuery {
     /// Return only devices of this kind.
     #[serde(default)]
     #[param(value_type = Option<DeviceKindWord>, inline)]
@@ -47,7 +47,10 @@ pub struct ListQuery {
     params(ListQuery),
     responses((status = 200, body = Items<DeviceView>)),
 )]
-pub async fn list(State(api): State<Api>, Query(q): Query<ListQuery>) -> Result<Answer<Items<DeviceView>>, Problem> {
+pub(crate) async fn list(
+    State(api): State<Api>,
+    Query(q): Query<ListQuery>,
+) -> Result<Answer<Items<DeviceView>>, Problem> {
     let wanted = |d: &brigade_kitchen::Device, state: &str| {
         q.kind.is_none_or(|kind| d.facts.kind == kind) && q.state.as_ref().is_none_or(|s| state.eq_ignore_ascii_case(s))
     };
@@ -68,7 +71,7 @@ pub async fn list(State(api): State<Api>, Query(q): Query<ListQuery>) -> Result<
     responses((status = 200, body = DeviceView)),
     extensions(("x-problems" = json!([Kind::UnknownDevice]))),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(api): State<Api>,
     Id(id): Id<DeviceId>,
     Query(query): Query<Plain>,
@@ -92,7 +95,7 @@ macro_rules! directives {
             responses((status = 200, body = DeviceView)),
             extensions(("x-problems" = json!([Kind::UnknownDevice, Kind::DeviceState, Kind::RulesTooOld $(, Kind::$problem)?]))),
         )]
-        pub async fn $name(
+        pub(crate) async fn $name(
             State(api): State<Api>,
             requester: Requester,
             Id(Existing(id)): Id<Existing<DeviceId>>,
@@ -160,7 +163,7 @@ async fn direct(
     responses((status = 200, body = DeviceView)),
     extensions(("x-problems" = json!([Kind::UnknownDevice, Kind::RulesTooOld]))),
 )]
-pub async fn confirm_cleaning(
+pub(crate) async fn confirm_cleaning(
     State(api): State<Api>,
     requester: Requester,
     Id(id): Id<DeviceId>,

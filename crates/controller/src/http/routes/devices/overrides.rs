@@ -8,7 +8,7 @@ use crate::http::extract::check_text;
 use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{ACTOR_LENGTH_MAX, Requester, Word};
 
-pub use brigade_api::kitchen::hold::OverrideBody;
+pub(crate) use brigade_api::kitchen::hold::OverrideBody;
 
 /// Maximum length of a hold owner's name, in characters. The name consists of the token name, a colon, a space and the person's name.
 const OWNER_LENGTH_MAX: usize = NAME_LENGTH_MAX + 2 + ACTOR_LENGTH_MAX;

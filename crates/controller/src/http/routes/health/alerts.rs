@@ -25,7 +25,7 @@ use crate::upkeep::alerts::{list_rows, test_here};
     responses((status = 200, body = Webhooks)),
     extensions(("x-problems" = json!([Kind::UnknownWebhook, Kind::WebhookTarget]))),
 )]
-pub async fn test(State(api): State<Api>) -> Result<Answer<Webhooks>, Problem> {
+pub(crate) async fn test(State(api): State<Api>) -> Result<Answer<Webhooks>, Problem> {
     if list_rows(api.node()).is_empty() {
         // This node may not have applied the first webhook yet.
         let _ = tokio::time::timeout(LEADER_WAIT, api.node().read_barrier()).await;
@@ -57,7 +57,7 @@ pub async fn test(State(api): State<Api>) -> Result<Answer<Webhooks>, Problem> {
     tag = "webhooks",
     responses((status = 200, body = ReceiversView)),
 )]
-pub async fn list_receivers(State(api): State<Api>) -> Answer<ReceiversView> {
+pub(crate) async fn list_receivers(State(api): State<Api>) -> Answer<ReceiversView> {
     let describe = async |row: WebhookRow| {
         let mut view = ReceiverView::default();
         view.refusal = api.sources().webhooks.check_target(&row.webhook.url).await.err().map(|why| why.to_string());

@@ -26,7 +26,7 @@ const NODES_MIN: usize = 3;
     tag = "kitchen",
     responses((status = 200, body = Checklist)),
 )]
-pub async fn show(State(api): State<Api>) -> Answer<Checklist> {
+pub(crate) async fn show(State(api): State<Api>) -> Answer<Checklist> {
     let nodes = cluster::show(State(api.clone())).await.body.members.len();
     let backups = upkeep::describe_backups(&api);
     api.read_now(|kitchen, _| {

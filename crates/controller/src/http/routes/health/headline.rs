@@ -18,11 +18,11 @@ use crate::http::state::observation::{cut_off, observe};
     tag = "kitchen",
     responses((status = 200, body = Headline)),
 )]
-pub async fn show(State(api): State<Api>) -> Answer<Headline> {
+pub(crate) async fn show(State(api): State<Api>) -> Answer<Headline> {
     read(&api, observe(&api, cut_off(&api).await.is_some()))
 }
 
-pub fn read(api: &Api, replica: ReplicaFacts) -> Answer<Headline> {
+pub(crate) fn read(api: &Api, replica: ReplicaFacts) -> Answer<Headline> {
     let (known, site) = ((replica, api.find_elsewhere()), &api.sources().cluster.site);
     api.read_now(|kitchen, now| build_headline_with_neighbours(kitchen, now, known, &api.0.forecasts, site))
 }

@@ -24,7 +24,7 @@ use crate::http::views::cluster::ClusterView;
     tag = "monitoring",
     responses((status = 200, body = String, content_type = "text/plain")),
 )]
-pub async fn metrics(State(api): State<Api>) -> impl IntoResponse {
+pub(crate) async fn metrics(State(api): State<Api>) -> impl IntoResponse {
     let mut page = Page::default();
     page.add_kitchen(&api.node().kitchen());
     page.add_devices(&api.node().kitchen());

@@ -41,7 +41,7 @@ const BEHIND_MAX: u64 = 1_000;
     responses((status = 200, body = String, content_type = "text/plain")),
     extensions(("x-problems" = json!([Kind::Stopping]))),
 )]
-pub async fn livez(State(api): State<Api>) -> Result<&'static str, Problem> {
+pub(crate) async fn livez(State(api): State<Api>) -> Result<&'static str, Problem> {
     match api.node().watch_fatal().borrow().as_deref().or(brigade_net::task::find_failure()) {
         None => Ok("ok\n"),
         Some(reason) => Err(Problem::new(Kind::Stopping, format!("this replica stopped: {reason}"))),
@@ -51,7 +51,7 @@ pub async fn livez(State(api): State<Api>) -> Result<&'static str, Problem> {
 /// Unknown parameters are ignored, because monitors add their own to get past caches.
 #[derive(Clone, Copy, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub struct Demands {
+pub(crate) struct Demands {
     /// Also fail unless the devices obey a current controller. Use this for monitors, not for load balancers.
     #[serde(default)]
     control: bool,
@@ -73,7 +73,7 @@ pub struct Demands {
         (status = 503, body = ReadyView, description = "The replica is not ready."),
     ),
 )]
-pub async fn readyz(
+pub(crate) async fn readyz(
     State(api): State<Api>,
     caller: Caller,
     Query(demands): Query<Demands>,

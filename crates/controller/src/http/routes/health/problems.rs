@@ -19,7 +19,7 @@ use crate::http::state::observation::{cut_off, observe};
     tag = "kitchen",
     responses((status = 200, body = KitchenHealth)),
 )]
-pub async fn show(State(api): State<Api>) -> Answer<KitchenHealth> {
+pub(crate) async fn show(State(api): State<Api>) -> Answer<KitchenHealth> {
     let replica = observe(&api, cut_off(&api).await.is_some());
     let present = follow_problems(&api, replica.clone()).present;
     let health = describe_health(&api, &replica, Some(present));

@@ -30,7 +30,7 @@ const REMOVALS_MAX: usize = 1_000;
 /// Menus are saved one at a time, because the kitchen keeps only one draft.
 static SAVING: Mutex<()> = Mutex::const_new(());
 
-pub fn routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Api> {
+pub(crate) fn routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Api> {
     let uploads =
         OpenApiRouter::new().routes(routes!(show, put)).routes(routes!(preview)).routes(routes!(preview_import));
     uploads.layer(DefaultBodyLimit::max(FILE_BYTES_MAX)).routes(routes!(export))
@@ -45,7 +45,10 @@ pub fn routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Api> {
     params(Plain),
     responses((status = 200, body = MenuDocumentView)),
 )]
-pub async fn show(State(api): State<Api>, Query(query): Query<Plain>) -> Result<Answer<MenuDocumentView>, Problem> {
+pub(crate) async fn show(
+    State(api): State<Api>,
+    Query(query): Query<Plain>,
+) -> Result<Answer<MenuDocumentView>, Problem> {
     let present = api.read(query.consistency, |kitchen, _| copy_menu(kitchen)).await?;
     Ok(convert(move || present.map(|(menu, revision)| describe_menu(&menu, revision))).await)
 }
@@ -62,7 +65,7 @@ pub async fn show(State(api): State<Api>, Query(query): Query<Plain>) -> Result<
     responses((status = 200, body = MenuDocumentView)),
     extensions(("x-problems" = json!([Kind::VersionChanged, Kind::RulesTooOld]))),
 )]
-pub async fn put(
+pub(crate) async fn put(
     State(api): State<Api>,
     requester: Requester,
     Json(body): Json<MenuDocumentBody>,
@@ -111,7 +114,7 @@ pub async fn put(
     request_body = MenuDocument,
     responses((status = 200, body = MenuPreview)),
 )]
-pub async fn preview(
+pub(crate) async fn preview(
     State(api): State<Api>,
     Json(document): Json<MenuDocument>,
 ) -> Result<Answer<MenuPreview>, Problem> {
@@ -131,7 +134,7 @@ pub async fn preview(
     request_body(content = inline(SheetFile), content_type = "application/octet-stream"),
     responses((status = 200, body = MenuPreview)),
 )]
-pub async fn preview_import(
+pub(crate) async fn preview_import(
     State(api): State<Api>,
     Query(query): Query<ReadingQuery>,
     request: Request,
@@ -149,7 +152,7 @@ pub async fn preview_import(
     params(MenuExportQuery),
     responses((status = 200, description = "The file.", body = inline(SheetFile), content_type = "application/octet-stream")),
 )]
-pub async fn export(
+pub(crate) async fn export(
     State(api): State<Api>,
     Query(MenuExportQuery { format }): Query<MenuExportQuery>,
 ) -> Result<Response, Problem> {

@@ -22,7 +22,7 @@ use crate::http::state::Api;
     params(Plain),
     responses((status = 200, body = HoursView)),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(api): State<Api>,
     caller: Caller,
     Query(query): Query<Plain>,
@@ -48,7 +48,7 @@ pub async fn show(
     responses((status = 200, body = HoursView)),
     extensions(("x-problems" = json!([Kind::RulesTooOld]))),
 )]
-pub async fn put(
+pub(crate) async fn put(
     State(api): State<Api>,
     requester: Requester,
     Json(body): Json<HoursBody>,
@@ -68,7 +68,7 @@ pub async fn put(
     responses((status = 200, body = HoursView)),
     extensions(("x-problems" = json!([Kind::RulesTooOld]))),
 )]
-pub async fn remove(
+pub(crate) async fn remove(
     State(api): State<Api>,
     requester: Requester,
     MaybeJson(said): MaybeJson<Word>,

@@ -30,7 +30,7 @@ type StockAnswer = Result<Answer<Items<IngredientView>>, Problem>;
     params(Plain),
     responses((status = 200, body = Items<IngredientView>)),
 )]
-pub async fn list(State(api): State<Api>, Query(query): Query<Plain>) -> StockAnswer {
+pub(crate) async fn list(State(api): State<Api>, Query(query): Query<Plain>) -> StockAnswer {
     api.read(query.consistency, |kitchen, _| list_stock(kitchen)).await
 }
 
@@ -47,7 +47,7 @@ pub async fn list(State(api): State<Api>, Query(query): Query<Plain>) -> StockAn
     responses((status = 200, body = Items<IngredientView>)),
     extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld]))),
 )]
-pub async fn count(
+pub(crate) async fn count(
     State(api): State<Api>,
     requester: Requester,
     Id(ingredient): Id<IngredientId>,
@@ -67,7 +67,11 @@ pub async fn count(
     responses((status = 200, body = Items<IngredientView>)),
     extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld]))),
 )]
-pub async fn count_all(State(api): State<Api>, requester: Requester, Json(body): Json<CountsBody>) -> StockAnswer {
+pub(crate) async fn count_all(
+    State(api): State<Api>,
+    requester: Requester,
+    Json(body): Json<CountsBody>,
+) -> StockAnswer {
     if body.counts.len() > COUNTS_MAX {
         return Err(Problem::new(Kind::Invalid, format!("counts is too long: send at most {COUNTS_MAX} at a time")));
     }
@@ -91,7 +95,11 @@ pub async fn count_all(State(api): State<Api>, requester: Requester, Json(body):
     responses((status = 200, body = Items<IngredientView>)),
     extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld]))),
 )]
-pub async fn forget(State(api): State<Api>, requester: Requester, Id(ingredient): Id<IngredientId>) -> StockAnswer {
+pub(crate) async fn forget(
+    State(api): State<Api>,
+    requester: Requester,
+    Id(ingredient): Id<IngredientId>,
+) -> StockAnswer {
     change_stock(&api, requester.context_from_headers()?, MenuChange::ForgetCount { ingredient }).await
 }
 
@@ -106,7 +114,7 @@ pub async fn forget(State(api): State<Api>, requester: Requester, Id(ingredient)
     responses((status = 200, body = Items<IngredientView>)),
     extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld, Kind::IdempotencyKeyReused]))),
 )]
-pub async fn deliver(
+pub(crate) async fn deliver(
     State(api): State<Api>,
     requester: Requester,
     Id(ingredient): Id<IngredientId>,

@@ -30,7 +30,7 @@ use crate::http::views::menu::{MenuView, describe_menu};
     params(Plain),
     responses((status = 200, body = MenuView)),
 )]
-pub async fn show(State(api): State<Api>, Query(query): Query<Plain>) -> Result<Answer<MenuView>, Problem> {
+pub(crate) async fn show(State(api): State<Api>, Query(query): Query<Plain>) -> Result<Answer<MenuView>, Problem> {
     api.read(query.consistency, |kitchen, _| describe_menu(kitchen)).await
 }
 
@@ -47,7 +47,7 @@ pub async fn show(State(api): State<Api>, Query(query): Query<Plain>) -> Result<
     responses((status = 200, body = MenuView)),
     extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld]))),
 )]
-pub async fn mark_sold_out(
+pub(crate) async fn mark_sold_out(
     State(api): State<Api>,
     requester: Requester,
     Json(body): Json<SoldOutBody>,
@@ -73,7 +73,7 @@ pub async fn mark_sold_out(
     responses((status = 200, body = MenuView)),
     extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld]))),
 )]
-pub async fn mark_available(
+pub(crate) async fn mark_available(
     State(api): State<Api>,
     requester: Requester,
     Json(body): Json<AvailableBody>,
@@ -95,7 +95,7 @@ pub async fn mark_available(
     responses((status = 200, body = MenuView)),
     extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld]))),
 )]
-pub async fn remove_recipe(
+pub(crate) async fn remove_recipe(
     State(api): State<Api>,
     requester: Requester,
     Id(Existing(recipe)): Id<Existing<RecipeId>>,

@@ -26,7 +26,7 @@ use crate::http::views::recipe::{AllSettings, RecipeBody, RecipeView, build_reci
     params(Plain),
     responses((status = 200, body = Items<RecipeView>)),
 )]
-pub async fn list(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answer<Items<RecipeView>>, Problem> {
+pub(crate) async fn list(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answer<Items<RecipeView>>, Problem> {
     let read = api.read(q.consistency, |kitchen, _| kitchen.recipes().map(describe_recipe).collect());
     Ok(read.await?.map(|items| Items { items }))
 }
@@ -41,7 +41,7 @@ pub async fn list(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answ
     responses((status = 200, body = RecipeView)),
     extensions(("x-problems" = json!([Kind::NoSuchRecipe]))),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(api): State<Api>,
     Id(id): Id<RecipeId>,
     Query(query): Query<Plain>,
@@ -68,7 +68,7 @@ pub async fn show(
     ),
     extensions(("x-problems" = json!([Kind::RulesTooOld]))),
 )]
-pub async fn put(
+pub(crate) async fn put(
     State(api): State<Api>,
     requester: Requester,
     Id(id): Id<RecipeId>,
@@ -124,7 +124,7 @@ pub async fn put(
     params(Plain),
     responses((status = 200, body = AllSettings)),
 )]
-pub async fn settings(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answer<AllSettings>, Problem> {
+pub(crate) async fn settings(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answer<AllSettings>, Problem> {
     api.read(q.consistency, |kitchen, _| kitchen.settings().into()).await
 }
 
@@ -140,7 +140,7 @@ pub async fn settings(State(api): State<Api>, Query(q): Query<Plain>) -> Result<
     responses((status = 200, body = AllSettings)),
     extensions(("x-problems" = json!([Kind::UnknownDevice]))),
 )]
-pub async fn configure(
+pub(crate) async fn configure(
     State(api): State<Api>,
     requester: Requester,
     Json(body): Json<AllSettings>,

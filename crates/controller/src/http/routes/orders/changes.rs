@@ -36,7 +36,7 @@ use crate::http::views::order::{OrderView, describe_open_order};
         Kind::CapacityExceeded, Kind::KitchenDraining, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage, Kind::AllergenConflict,
     ]))),
 )]
-pub async fn edit(
+pub(crate) async fn edit(
     State(api): State<Api>,
     requester: Requester,
     Id(Existing(id)): Id<Existing<OrderId>>,
@@ -86,7 +86,7 @@ pub async fn edit(
         Kind::CapacityExceeded, Kind::KitchenDraining, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage, Kind::AllergenConflict,
     ]))),
 )]
-pub async fn replace_items(
+pub(crate) async fn replace_items(
     State(api): State<Api>,
     requester: Requester,
     Id(Existing(id)): Id<Existing<OrderId>>,
@@ -112,7 +112,7 @@ pub async fn replace_items(
         Kind::UnknownPizza, Kind::OrderState, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage,
     ]))),
 )]
-pub async fn cancel_pizza(
+pub(crate) async fn cancel_pizza(
     State(api): State<Api>,
     caller: Caller,
     requester: Requester,
@@ -137,7 +137,7 @@ pub async fn cancel_pizza(
         Kind::UnknownOrder, Kind::OrderState, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage,
     ]))),
 )]
-pub async fn undo_collection(
+pub(crate) async fn undo_collection(
     State(api): State<Api>,
     requester: Requester,
     Id(Existing(id)): Id<Existing<OrderId>>,

@@ -21,7 +21,7 @@ use crate::http::views::order::{OrderView, describe_open_order};
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schema(examples(json!({ "actor": "ann" })))]
-pub struct HandOutBody {
+pub(crate) struct HandOutBody {
     /// Your name.
     #[schema(max_length = 100)]
     actor: Option<String>,
@@ -48,7 +48,7 @@ pub struct HandOutBody {
     responses((status = 200, body = OrderView, description = "The order was collected.")),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::NotReady, Kind::OrderState, Kind::AllergenConflict, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage]))),
 )]
-pub async fn collect(
+pub(crate) async fn collect(
     State(api): State<Api>,
     requester: Requester,
     Id(Existing(id)): Id<Existing<OrderId>>,

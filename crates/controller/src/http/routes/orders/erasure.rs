@@ -28,7 +28,7 @@ use crate::http::views::order::{OrderView, describe_open_order};
         Kind::UnknownOrder, Kind::OrderState, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage,
     ]))),
 )]
-pub async fn erase(
+pub(crate) async fn erase(
     State(api): State<Api>,
     requester: Requester,
     Id(Existing(id)): Id<Existing<OrderId>>,

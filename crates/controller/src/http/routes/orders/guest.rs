@@ -40,7 +40,7 @@ use crate::names::{find_number, name_recipe};
     responses((status = 200, body = GuestLink)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::Storage, Kind::NoQuorum, Kind::Stopping]))),
 )]
-pub async fn issue_link(
+pub(crate) async fn issue_link(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<OrderId>,
@@ -71,7 +71,7 @@ pub async fn issue_link(
     responses((status = 200, body = GuestTicket)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::Storage, Kind::NoLeader, Kind::Stopping]))),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(api): State<Api>,
     headers: HeaderMap,
     Id(id): Id<OrderId>,

@@ -22,7 +22,7 @@ use crate::http::views::history::{HistoryView, describe_archived_history, descri
     responses((status = 200, body = HistoryView)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::Storage]))),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<OrderId>,

@@ -19,7 +19,7 @@ pub(crate) enum Index {
 }
 
 impl Index {
-    pub fn choose(filter: StatusFilter, has_status_index: bool) -> Vec<Self> {
+    pub(crate) fn choose(filter: StatusFilter, has_status_index: bool) -> Vec<Self> {
         match filter {
             StatusFilter::One(status) if has_status_index => vec![Self::Of(status)],
             StatusFilter::Classic(word) if has_status_index => {

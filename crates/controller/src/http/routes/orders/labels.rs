@@ -23,7 +23,7 @@ static DRAWING: Semaphore = Semaphore::const_new(1);
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(default, deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub struct LabelQuery {
+pub(crate) struct LabelQuery {
     /// File format. Default: `png`.
     #[param(inline)]
     format: LabelFormat,
@@ -68,7 +68,7 @@ enum LabelFormat {
     )),
     extensions(("x-problems" = json!([Kind::UnknownPizza, Kind::Storage]))),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<PizzaId>,

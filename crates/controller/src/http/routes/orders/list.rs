@@ -29,7 +29,7 @@ const SCANNED_MAX: usize = 2_000;
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub struct ListQuery {
+pub(crate) struct ListQuery {
     /// Return only orders with this status. Default: all orders.
     #[serde(default)]
     #[param(value_type = Option<StatusFilterWord>, inline)]
@@ -95,7 +95,7 @@ struct Found {
     responses((status = 200, body = OrderPage)),
     extensions(("x-problems" = json!([Kind::Storage]))),
 )]
-pub async fn list(
+pub(crate) async fn list(
     State(api): State<Api>,
     caller: Caller,
     Query(query): Query<ListQuery>,

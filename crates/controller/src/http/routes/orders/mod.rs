@@ -37,7 +37,7 @@ use crate::http::state::Api;
 use crate::http::views::order::{OrderView, add_lines, describe_archived_order, describe_with_forecast};
 use crate::http::views::priced::PricedOrder;
 
-pub use brigade_api::kitchen::placing::NewOrderBody;
+pub(crate) use brigade_api::kitchen::placing::NewOrderBody;
 
 /// Rejects an order that is too large or has conflicting fields, so that it never reaches the log.
 pub(in crate::http) fn check_new_order(body: &NewOrderBody) -> Result<(), Problem> {
@@ -114,7 +114,7 @@ pub(in crate::http) fn check_items(items: &[Item], note: &str) -> Result<(), Pro
         Kind::OrderEnded, Kind::KitchenClosed, Kind::AllergenConflict,
     ]))),
 )]
-pub async fn place(
+pub(crate) async fn place(
     method: Method,
     State(api): State<Api>,
     requester: Requester,
@@ -179,7 +179,7 @@ pub async fn place(
         Kind::OrderEnded, Kind::KitchenClosed, Kind::AllergenConflict,
     ]))),
 )]
-pub async fn create(
+pub(crate) async fn create(
     state: State<Api>,
     requester: Requester,
     headers: HeaderMap,
@@ -199,7 +199,7 @@ pub async fn create(
     responses((status = 200, body = PricedOrder)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::Storage]))),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<OrderId>,
@@ -225,7 +225,7 @@ pub async fn show(
     responses((status = 200, body = OrderView, description = "The order was cancelled.")),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::PointOfNoReturn, Kind::TimeLimit, Kind::Storage]))),
 )]
-pub async fn withdraw(
+pub(crate) async fn withdraw(
     state: State<Api>,
     caller: Caller,
     requester: Requester,
@@ -249,7 +249,7 @@ pub async fn withdraw(
     responses((status = 200, body = OrderView, description = "The order was cancelled.")),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::PointOfNoReturn, Kind::TimeLimit, Kind::Storage]))),
 )]
-pub async fn cancel(
+pub(crate) async fn cancel(
     State(api): State<Api>,
     caller: Caller,
     requester: Requester,

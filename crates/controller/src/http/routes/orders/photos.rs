@@ -35,7 +35,7 @@ struct PhotoFile(Vec<u8>);
     responses((status = 200, body = PhotoList)),
     extensions(("x-problems" = json!([Kind::UnknownPizza, Kind::Storage]))),
 )]
-pub async fn list(
+pub(crate) async fn list(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<PizzaId>,
@@ -68,7 +68,7 @@ pub async fn list(
     )),
     extensions(("x-problems" = json!([Kind::UnknownPizza, Kind::MissingPhoto, Kind::Storage]))),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(api): State<Api>,
     caller: Caller,
     path: Result<Path<(String, String)>, axum::extract::rejection::PathRejection>,

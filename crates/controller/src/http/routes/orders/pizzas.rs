@@ -25,7 +25,7 @@ use crate::http::views::pizza::{PizzaView, describe_discarded_pizza, describe_pi
     responses((status = 200, body = PizzaView)),
     extensions(("x-problems" = json!([Kind::UnknownPizza, Kind::Storage]))),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<PizzaId>,
@@ -54,7 +54,7 @@ pub async fn show(
     responses((status = 200, body = PizzaView, description = "The replacement pizza.")),
     extensions(("x-problems" = json!([Kind::UnknownPizza, Kind::NothingToRemake, Kind::OrderState, Kind::TimeLimit, Kind::Storage]))),
 )]
-pub async fn remake(
+pub(crate) async fn remake(
     State(api): State<Api>,
     requester: Requester,
     Id(id): Id<PizzaId>,
@@ -89,7 +89,7 @@ pub async fn remake(
     responses((status = 200, body = OrderView, description = "The order without the pizza.")),
     extensions(("x-problems" = json!([Kind::UnknownPizza, Kind::NothingToRemake, Kind::OrderState, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage]))),
 )]
-pub async fn write_off(
+pub(crate) async fn write_off(
     State(api): State<Api>,
     caller: Caller,
     requester: Requester,

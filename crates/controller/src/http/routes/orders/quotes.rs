@@ -35,7 +35,10 @@ use crate::http::views::quote::{WhyView, describe_explanation, describe_quote};
     responses((status = 200, body = PricedQuote)),
     extensions(("x-problems" = json!([Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::CapacityExceeded, Kind::KitchenOutOfOrder, Kind::KitchenClosed]))),
 )]
-pub async fn quote(State(api): State<Api>, Json(body): Json<NewOrderBody>) -> Result<Answer<PricedQuote>, Problem> {
+pub(crate) async fn quote(
+    State(api): State<Api>,
+    Json(body): Json<NewOrderBody>,
+) -> Result<Answer<PricedQuote>, Problem> {
     check_new_order(&body)?;
     if body.promise_ms.is_some_and(|ms| ms > PROMISE_MS_MAX) {
         return Err(Problem::new(
@@ -90,7 +93,7 @@ fn estimate_by_recipes(items: &[Item], kitchen: &Kitchen) -> Quote {
     responses((status = 200, body = Items<WhyView>)),
     extensions(("x-problems" = json!([Kind::UnknownDevice]))),
 )]
-pub async fn explain_device(
+pub(crate) async fn explain_device(
     State(api): State<Api>,
     Id(id): Id<DeviceId>,
     Query(query): Query<Plain>,
@@ -110,7 +113,7 @@ pub async fn explain_device(
     responses((status = 200, body = Items<WhyView>)),
     extensions(("x-problems" = json!([Kind::UnknownPizza]))),
 )]
-pub async fn explain_pizza(
+pub(crate) async fn explain_pizza(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<PizzaId>,

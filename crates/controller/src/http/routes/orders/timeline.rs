@@ -30,7 +30,7 @@ const FOUND_MAX: usize = 20;
     responses((status = 200, body = OrderTimeline)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::Storage, Kind::TimeLimit]))),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(api): State<Api>,
     Id(Existing(id)): Id<Existing<OrderId>>,
     Query(query): Query<Plain>,
@@ -57,7 +57,7 @@ pub async fn show(
     responses((status = 200, body = Items<OrderView>)),
     extensions(("x-problems" = json!([Kind::Storage, Kind::TimeLimit]))),
 )]
-pub async fn find(
+pub(crate) async fn find(
     State(api): State<Api>,
     Id(number): Id<u32>,
     Query(query): Query<DayQuery>,

@@ -8,7 +8,7 @@ use crate::http::state::recent::Line;
 use crate::http::views::event::{EntryView, EventView};
 use crate::http::views::words::EventWord;
 
-pub struct Filter {
+pub(crate) struct Filter {
     /// Kinds of event. An empty list selects all kinds.
     kinds: Vec<&'static str>,
     order: Option<String>,
@@ -22,7 +22,7 @@ pub struct Filter {
 
 impl Filter {
     /// Creates a filter. An unknown event kind is an error, because it would never match and the caller would wait forever.
-    pub fn new(kinds: Option<&str>, order: Option<&OrderId>) -> Result<Self, Problem> {
+    pub(crate) fn new(kinds: Option<&str>, order: Option<&OrderId>) -> Result<Self, Problem> {
         let find = |kind: &str| {
             let unknown = || Problem::new(Kind::BadQuery, format!("unknown event: use {}", EventWord::ALL.join(", ")));
             EventWord::ALL.iter().copied().find(|known| *known == kind).ok_or_else(unknown)
@@ -32,20 +32,20 @@ impl Filter {
     }
 
     /// Also selects the steps of the order with this number. Their events don't name the order.
-    pub fn with_steps(self, order_number: Option<u64>) -> Self {
+    pub(crate) fn with_steps(self, order_number: Option<u64>) -> Self {
         Self { steps: order_number.map(|number| format!("{number}.")), ..self }
     }
 
-    pub fn of_device(self, device: Option<&DeviceId>) -> Self {
+    pub(crate) fn of_device(self, device: Option<&DeviceId>) -> Self {
         Self { device: device.map(ToString::to_string), ..self }
     }
 
-    pub fn within(self, (from, to): (Option<u64>, Option<u64>)) -> Self {
+    pub(crate) fn within(self, (from, to): (Option<u64>, Option<u64>)) -> Self {
         Self { from: from.map(rfc3339), to: to.map(rfc3339), ..self }
     }
 
     /// Returns the entry with only the matching events, or None if no event matches.
-    pub fn apply(&self, line: Line) -> Option<Line> {
+    pub(crate) fn apply(&self, line: Line) -> Option<Line> {
         let at = &line.entry.at;
         if self.from.as_ref().is_some_and(|from| at < from) || self.to.as_ref().is_some_and(|to| at >= to) {
             return None;

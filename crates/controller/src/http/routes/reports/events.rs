@@ -51,7 +51,7 @@ const DELIVERIES_PER_S: u32 = 5_000;
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub struct EventsQuery {
+pub(crate) struct EventsQuery {
     /// Return only events after this log index. Default: only new events.
     #[serde(default)]
     after: Option<u64>,
@@ -122,7 +122,7 @@ pub struct EventsQuery {
     ),
     extensions(("x-problems" = json!([Kind::EventsGone, Kind::TooManyStreams, Kind::Storage, Kind::NoLeader]))),
 )]
-pub async fn events(
+pub(crate) async fn events(
     State(api): State<Api>,
     caller: Caller,
     headers: HeaderMap,

@@ -17,7 +17,7 @@ pub(crate) enum FileFormat {
 }
 
 impl FileFormat {
-    pub fn accepted(headers: &HeaderMap) -> Self {
+    pub(crate) fn accepted(headers: &HeaderMap) -> Self {
         match accepted(headers) {
             Format::Json => Self::Json,
             Format::Csv => Self::Csv,

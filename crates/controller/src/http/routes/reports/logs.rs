@@ -30,7 +30,7 @@ const SCANNED_MAX: usize = 10_000;
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub struct LogQuery {
+pub(crate) struct LogQuery {
     /// Return only events about this order.
     #[serde(default)]
     order: Option<Id>,
@@ -74,7 +74,7 @@ impl LogQuery {
     responses((status = 200, body = LogPage)),
     extensions(("x-problems" = json!([Kind::Storage]))),
 )]
-pub async fn list(State(api): State<Api>, Query(query): Query<LogQuery>) -> Result<Answer<LogPage>, Problem> {
+pub(crate) async fn list(State(api): State<Api>, Query(query): Query<LogQuery>) -> Result<Answer<LogPage>, Problem> {
     let limit = page_limit(query.limit, 100, PAGE_MAX)?;
     let (node, index) = (api.node().clone(), api.node().applied_index());
     let read = tokio::task::spawn_blocking(move || page(&node, &query, limit)).await.map_err(Problem::storage)?;

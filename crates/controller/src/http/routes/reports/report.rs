@@ -23,7 +23,7 @@ use crate::http::state::Api;
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub struct ReportQuery {
+pub(crate) struct ReportQuery {
     /// The last business day: `today`, `yesterday`, a weekday such as `friday`, or a date. Default: `today`.
     #[serde(default)]
     #[param(value_type = Option<Day>, inline, example = "yesterday")]
@@ -70,7 +70,7 @@ impl ToSchema for Table {}
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub struct DayQuery {
+pub(crate) struct DayQuery {
     /// The business day: `today`, `yesterday`, a weekday such as `friday`, or a date. Default: `today`.
     #[serde(default)]
     #[param(value_type = Option<Day>, inline, example = "yesterday")]
@@ -82,7 +82,7 @@ pub struct DayQuery {
 }
 
 impl DayQuery {
-    pub fn to_period(&self, api: &Api) -> Result<Period, Problem> {
+    pub(crate) fn to_period(&self, api: &Api) -> Result<Period, Problem> {
         let calendar = api.read_calendar();
         Ok(Period::ending_with(self.day.as_deref().unwrap_or("today"), 1, calendar, wall_ms())?)
     }
@@ -122,7 +122,7 @@ impl ReportQuery {
     ),
     extensions(("x-problems" = json!([Kind::Storage, Kind::TimeLimit]))),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(api): State<Api>,
     headers: HeaderMap,
     Query(query): Query<ReportQuery>,
@@ -152,7 +152,10 @@ pub async fn show(
     responses((status = 200, body = DayReplay)),
     extensions(("x-problems" = json!([Kind::Storage, Kind::TimeLimit]))),
 )]
-pub async fn replay(State(api): State<Api>, Query(query): Query<DayQuery>) -> Result<Answer<DayReplay>, Problem> {
+pub(crate) async fn replay(
+    State(api): State<Api>,
+    Query(query): Query<DayQuery>,
+) -> Result<Answer<DayReplay>, Problem> {
     let replay = api.replay_day(query.consistency, query.to_period(&api)?).await?;
     Ok(api.read_now(|_, _| replay))
 }

@@ -30,7 +30,7 @@ const BACKEND_TIMEOUT: Duration = Duration::from_secs(6);
     params(Plain),
     responses((status = 200, body = ConnectionView)),
 )]
-pub async fn show(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answer<ConnectionView>, Problem> {
+pub(crate) async fn show(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answer<ConnectionView>, Problem> {
     api.read(q.consistency, |kitchen, _| describe(&api, kitchen)).await
 }
 
@@ -44,7 +44,7 @@ pub async fn show(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answ
     responses((status = 200, body = ConnectionView)),
     extensions(("x-problems" = json!([Kind::BackendRefused, Kind::ConfiguredByHand, Kind::RulesTooOld]))),
 )]
-pub async fn connect(
+pub(crate) async fn connect(
     State(api): State<Api>,
     requester: Requester,
     Json(body): Json<ConnectBody>,
@@ -70,7 +70,10 @@ pub async fn connect(
     responses((status = 200, body = ConnectionView)),
     extensions(("x-problems" = json!([Kind::ConfiguredByHand, Kind::RulesTooOld]))),
 )]
-pub async fn disconnect(State(api): State<Api>, requester: Requester) -> Result<Answer<ConnectionView>, Problem> {
+pub(crate) async fn disconnect(
+    State(api): State<Api>,
+    requester: Requester,
+) -> Result<Answer<ConnectionView>, Problem> {
     check_changeable(&api)?;
     store_link(&api, &requester, None).await
 }

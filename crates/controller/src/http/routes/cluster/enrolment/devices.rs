@@ -39,7 +39,7 @@ const KEYS_LENGTH_MAX: usize = 1_024;
     responses((status = 200, body = DevicesGrant)),
     extensions(("x-problems" = json!([Kind::CodeRefused, Kind::DeviceTaken, Kind::ConfiguredByHand]))),
 )]
-pub async fn pair(
+pub(crate) async fn pair(
     State(api): State<Api>,
     invited: Invited,
     Json(DevicesRequest { key, devices }): Json<DevicesRequest>,
@@ -93,7 +93,7 @@ fn derive_passwords(key: &str, devices: &[String]) -> Result<BTreeMap<DeviceId, 
     ),
     responses((status = 200, body = PairingView)),
 )]
-pub async fn show_pairing(
+pub(crate) async fn show_pairing(
     State(api): State<Api>,
     Id(device): Id<DeviceId>,
     headers: HeaderMap,
@@ -134,7 +134,7 @@ fn tell_keys(api: &Api, device: DeviceId, headers: &HeaderMap) -> PairingView {
     responses((status = 200, body = RemovedView)),
     extensions(("x-problems" = json!([Kind::UnknownDevice, Kind::RulesTooOld]))),
 )]
-pub async fn unpair(
+pub(crate) async fn unpair(
     State(api): State<Api>,
     requester: Requester,
     Id(device): Id<DeviceId>,

@@ -36,7 +36,10 @@ const BASE_LENGTH_MAX: usize = 200;
     params(Plain),
     responses((status = 200, body = Items<InvitationView>)),
 )]
-pub async fn list(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answer<Items<InvitationView>>, Problem> {
+pub(crate) async fn list(
+    State(api): State<Api>,
+    Query(q): Query<Plain>,
+) -> Result<Answer<Items<InvitationView>>, Problem> {
     let read = api.read(q.consistency, |kitchen, _| kitchen.enrolment().invitations().map(describe).collect());
     Ok(read.await?.map(|items| Items { items }))
 }
@@ -59,7 +62,7 @@ pub async fn list(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answ
         Kind::MissingIdempotencyKey, Kind::BadId, Kind::RulesTooOld, Kind::IdempotencyKeyReused, Kind::ConfiguredByHand,
     ]))),
 )]
-pub async fn add(
+pub(crate) async fn add(
     State(api): State<Api>,
     requester: Requester,
     headers: HeaderMap,
@@ -91,7 +94,7 @@ pub async fn add(
     responses((status = 200, body = InvitationView)),
     extensions(("x-problems" = json!([Kind::UnknownInvitation, Kind::RulesTooOld]))),
 )]
-pub async fn revoke(
+pub(crate) async fn revoke(
     State(api): State<Api>,
     requester: Requester,
     Id(id): Id<TokenId>,

@@ -32,7 +32,7 @@ use crate::http::state::Api;
     responses((status = 200, body = NodeGrant)),
     extensions(("x-problems" = json!([Kind::CodeRefused, Kind::MembersUnchanged, Kind::ConfiguredByHand]))),
 )]
-pub async fn admit(
+pub(crate) async fn admit(
     State(api): State<Api>,
     invited: Invited,
     Json(request): Json<NodeRequest>,

@@ -25,7 +25,7 @@ use crate::http::state::Api;
     responses((status = 200, body = PersonGrant)),
     extensions(("x-problems" = json!([Kind::CodeRefused]))),
 )]
-pub async fn sign_in(
+pub(crate) async fn sign_in(
     State(api): State<Api>,
     invited: Invited,
     headers: axum::http::HeaderMap,

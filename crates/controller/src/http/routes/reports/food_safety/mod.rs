@@ -4,7 +4,7 @@
 //! (docs/operate/food-safety.md).
 
 mod facts;
-pub mod production;
+pub(crate) mod production;
 mod reader;
 
 use axum::body::Body;
@@ -35,7 +35,7 @@ const PAGE_MAX: usize = 500;
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub struct FoodQuery {
+pub(crate) struct FoodQuery {
     /// Return only records written at or after this time. A date without a time means the start of that business day.
     #[serde(default)]
     #[param(value_type = Option<Moment>, inline)]
@@ -101,7 +101,7 @@ struct Range {
     ),
     extensions(("x-problems" = json!([Kind::Storage, Kind::TimeLimit]))),
 )]
-pub async fn list(
+pub(crate) async fn list(
     State(api): State<Api>,
     headers: HeaderMap,
     Query(query): Query<FoodQuery>,

@@ -35,7 +35,7 @@ const DEVICE_COLUMNS: [&str; 5] = ["prep_device", "load_device", "oven", "unload
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub struct ProductionQuery {
+pub(crate) struct ProductionQuery {
     /// How to group the pizzas. Default: `day`.
     #[serde(default)]
     #[param(inline)]
@@ -88,7 +88,7 @@ type Totals = BTreeMap<(String, String), ProductionRow>;
     ),
     extensions(("x-problems" = json!([Kind::Storage]))),
 )]
-pub async fn show(
+pub(crate) async fn show(
     State(api): State<Api>,
     headers: HeaderMap,
     Query(query): Query<ProductionQuery>,

@@ -24,7 +24,7 @@ pub(super) struct Record {
 pub(super) struct Reader(RaftNode);
 
 impl Reader {
-    pub fn new(api: &Api) -> Self {
+    pub(crate) fn new(api: &Api) -> Self {
         Self(api.node().clone())
     }
 
@@ -33,7 +33,7 @@ impl Reader {
     ///
     /// Records are sorted by log index, and both ends of the range are found by binary search. The range therefore has no gaps, even if
     /// clock skew between replicas has left some timestamps slightly out of order.
-    pub async fn range(
+    pub(crate) async fn range(
         &self,
         from: Option<u64>,
         to: Option<u64>,
@@ -50,7 +50,7 @@ impl Reader {
     }
 
     /// Returns at most `limit` records of a range, in order.
-    pub async fn page(&self, range: Range, limit: usize) -> Result<Vec<Record>, Problem> {
+    pub(crate) async fn page(&self, range: Range, limit: usize) -> Result<Vec<Record>, Problem> {
         let reader = self.clone();
         let work = move || reader.records_after(range.after, limit);
         let records = tokio::task::spawn_blocking(work).await.map_err(Problem::storage)?.map_err(Problem::storage)?;
