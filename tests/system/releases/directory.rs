@@ -31,14 +31,18 @@ fn cook_in_directory_of(release: &Path) {
     let data = dir.path().join("data");
     let archive = File::open(release.join("data.tar.gz")).expect("the archived data directory exists");
     tar::Archive::new(GzDecoder::new(archive)).unpack(&data).expect("the archive can be unpacked");
-    let kitchen = Kitchen::open_with(|node| node.data_dir = data.clone()).with_devices();
+    let mut kitchen = Kitchen::open_with(|node| node.data_dir = data.clone());
+    kitchen.start_devices();
     wait_for("the old orders to be READY", || {
-        confirm_overdue_orders(&kitchen);
+        answer_questions(&kitchen);
         let is_ready = |order: &str| kitchen.get(&format!("/v1/orders/{order}")).body["status"] == "READY";
         READY.into_iter().chain(OPEN).all(is_ready).then_some(())
     });
     kitchen.order("table-6");
-    kitchen.wait_until_ready("table-6");
+    wait_for("the new order to be READY", || {
+        answer_questions(&kitchen);
+        (kitchen.get("/v1/orders/table-6").body["status"] == "READY").then_some(())
+    });
     let records = kitchen.get("/v1/food-safety").body;
     assert!(records["items"].as_array().is_some_and(|items| items.len() >= 6), "{records}");
     let rules = kitchen.get("/v1/cluster").body["rules"].clone();
@@ -53,13 +57,16 @@ fn cook_in_directory_of(release: &Path) {
     }
 }
 
-/// Confirms the open orders, which have become overdue since the directory was archived.
-fn confirm_overdue_orders(kitchen: &Kitchen) {
+/// Confirms the open orders, which have become overdue since the directory was archived, and lets the restarted arms move.
+fn answer_questions(kitchen: &Kitchen) {
     let incidents = kitchen.get("/v1/incidents").body;
     let incidents = incidents["items"].as_array().expect("the incidents are listed");
-    for incident in incidents.iter().filter(|incident| incident["kind"] == "order_overdue" && incident["open"] == true)
-    {
-        let decision = r#"{"decision":"retry","actor":"ann","reason":"the guest is still here"}"#;
+    for incident in incidents.iter().filter(|incident| incident["open"] == true) {
+        let decision = match incident["kind"].as_str() {
+            Some("order_overdue") => r#"{"decision":"retry","actor":"ann","reason":"the guest is still here"}"#,
+            Some("all_clear") => r#"{"decision":"resolved","actor":"ann","reason":"everyone is clear"}"#,
+            _ => continue,
+        };
         assert_eq!(kitchen.post(&format!("/v1/incidents/{}/decision", incident["id"]), decision).status, 200);
     }
 }

@@ -237,10 +237,15 @@ impl Kitchen {
         kitchen
     }
 
-    /// Starts the built-in line of simulated devices, and waits until the kitchen is NORMAL.
-    pub fn with_devices(mut self) -> Self {
+    /// Starts the built-in line of simulated devices.
+    pub fn start_devices(&mut self) {
         let args = ["device", "--kitchen", &self.node.kitchen, "--broker", &self.node.broker, "--speed-pct", "6000"];
         self.others.push(Process::start(brigade(&args), &self.dir.path().join("devices.log")));
+    }
+
+    /// Starts the built-in line of simulated devices, and waits until the kitchen is NORMAL.
+    pub fn with_devices(mut self) -> Self {
+        self.start_devices();
         wait_for("the kitchen to be NORMAL", || {
             (self.get("/v1/kitchen").body["state"] == "NORMAL" && self.devices().len() == 11).then_some(())
         });

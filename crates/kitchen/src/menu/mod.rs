@@ -23,7 +23,7 @@ mod stock;
 mod supply;
 
 // Entry points for other folders.
-pub(crate) use admission::{admit_items, check_available, count_pizzas_left,  };
+pub(crate) use admission::{admit_items, check_available, count_pizzas_left};
 pub(crate) use allergens::{Removals, ask_about_restored_menu, report_removed_allergens};
 pub(crate) use contents::find_details;
 pub(crate) use corrections::{Corrections, correct_removed_dishes};

@@ -2,7 +2,7 @@
 
 use crate::dish::Amounts;
 use crate::ids::IngredientId;
-use crate::menu::{Outlook,   Unavailable};
+use crate::menu::{Outlook, Unavailable};
 use crate::schedule::explain::Explanation;
 use crate::schedule::forecast::Quote;
 use crate::schedule::limit::{Belt, Line, SteadyRate, Workload};
