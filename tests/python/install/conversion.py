@@ -18,7 +18,7 @@ RECORDINGS = Path(__file__).parents[2] / "golden/migrations"
 OLDEST_RULES = 11
 DAY_S = 86_400
 CONVERTED = "This node has converted"
-# The orders that the kitchen had acknowledged. One follower lacks three of them, and the other had not applied the last.
+# The orders that the kitchen had acknowledged. One follower lacks three, and the other had not applied the last.
 OPEN_ORDERS = {"baking", "missed-1", "missed-2", "last"}
 # The first bytes of the keys of settings, recipes, members and pairings.
 LASTING_TABLES = b"srMP"
