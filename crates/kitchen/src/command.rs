@@ -27,8 +27,8 @@ pub struct Entry {
     pub wall: u64,
     /// Epoch of the tenure in which the command was proposed. None for requests from clients and operators.
     pub epoch: Option<Epoch>,
-    /// The API caller, and the reason that the caller gave for the request. Both are recorded in the audit log. Since rules version 4, the
-    /// caller is also used to check who owns a hold or an order.
+    /// The API caller, and the reason that the caller gave for the request. Both are recorded in the audit log. The caller is
+    /// also used to check who owns a hold or an order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub asked: Option<AuditContext>,
     pub command: Command,

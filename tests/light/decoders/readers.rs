@@ -3,7 +3,7 @@
 use brigade_api::kitchen::placing::EditBody;
 use brigade_api::{json, parse_rfc3339};
 use brigade_kitchen::formula::{escape_cell, unescape_cell};
-use brigade_kitchen::item::{shorten_note, validate_short_note};
+use brigade_kitchen::item::shorten_note;
 use brigade_kitchen::text::clean_line;
 use brigade_testkit::fuzz::seeded;
 use brigade_web::calendar::Calendar;
@@ -31,7 +31,7 @@ proptest! {
     #[test]
     fn note_for_device_fits_and_shows_any_cut(words in prop::collection::vec(WORD, 0..99)) {
         let (note, short) = (words.join(" "), shorten_note(&words.join(" ")));
-        prop_assert!(validate_short_note(&short).is_ok());
+        prop_assert!(serde_json::json!(short).to_string().len() <= 500 + "\"\"".len());
         prop_assert!(short == note || short.strip_suffix('…').is_some_and(|start| note.starts_with(start)));
     }
 

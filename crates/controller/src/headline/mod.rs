@@ -227,7 +227,6 @@ fn endangers_guest(question: &Question) -> bool {
 }
 
 fn is_working(device: &Device, kitchen: &Kitchen) -> bool {
-    // Before rules version 9, a device in a held zone counted as available.
     kitchen.is_available(device) && !kitchen.is_held(&device.id)
 }
 

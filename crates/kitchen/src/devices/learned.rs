@@ -204,7 +204,7 @@ fn is_first_overrun(kitchen: &mut Kitchen, device: &DeviceId, action: Action, pe
 }
 
 /// Returns the expected duration of an action on this device, averaged over all recipes. If the device has never completed the action,
-/// its declared duration is used as a lower bound (since rules version 3).
+/// its declared duration is used as a lower bound.
 pub(crate) fn expected_ms(kitchen: &Kitchen, device: &DeviceId, action: Action, ms: Millis) -> Millis {
     let usual = kitchen.learned.find(device, action).map_or(ms, |l| l.overall.mean_ms(ms));
     usual.max(provisional_ms(kitchen, device, action))

@@ -31,7 +31,7 @@ pub enum Gap {
 }
 
 impl Facts {
-    /// Returns true if the facts use anything that releases before rules version 8 can't read.
+    /// Returns true if the device works on both sides of the ovens, or has a layout of its own.
     pub fn declares_layout(&self) -> bool {
         self.kind == DeviceKind::Both || !self.layout.is_plain()
     }

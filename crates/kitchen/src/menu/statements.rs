@@ -1,5 +1,4 @@
-//! Reads and tidies a recipe's statements about allergens. Their details and their confirmation exist since rules version 10,
-//! and their coverage since version 11.
+//! Reads and tidies a recipe's statements about allergens.
 
 use std::collections::BTreeMap;
 

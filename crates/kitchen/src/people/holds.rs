@@ -1,4 +1,4 @@
-//! Records who has put a device, a zone or the kitchen on hold, and who has put a device into maintenance. Added in rules version 4.
+//! Records who has put a device, a zone or the kitchen on hold, and who has put a device into maintenance.
 //!
 //! Each person has a separate hold, and work resumes only when all holds have been released. To release another person's hold, the caller
 //! must name that person and give a reason. A hold that was placed under an earlier rules version has no owner, so any operator can release

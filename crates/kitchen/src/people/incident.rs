@@ -284,7 +284,7 @@ pub enum Decision {
     Resolved,
     /// Take over the devices from another cluster.
     TakeOver,
-    /// The pizzas go to the guest as they are. This decision and those below were added in rules version 8.
+    /// The pizzas go to the guest as they are.
     HandOut,
     /// The pizzas are thrown away, and made again.
     Remake,
@@ -317,7 +317,7 @@ pub struct Incident {
     /// The latest photo of a pizza that must be judged.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub photo: Option<crate::Photo>,
-    /// True while no person has said that they will reach in. Only in a guarded cell, since rules version 11.
+    /// True while no person has said that they will reach in. Only in a guarded cell.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub awaits_claim: bool,
 }

@@ -1,5 +1,5 @@
-//! Puts zones on hold and resumes them. A hold can come from a person or from an emergency stop. Since rules version 4, releasing one kind
-//! of hold does not release the other.
+//! Puts zones on hold and resumes them. A hold can come from a person or from an emergency stop. Releasing one kind of hold does not
+//! release the other.
 
 use super::holds::Holds;
 use crate::message::{Denial, Violation};

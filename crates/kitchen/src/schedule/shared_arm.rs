@@ -30,8 +30,8 @@ pub(crate) fn free_blocked_arms(kitchen: &mut Kitchen) {
     }
 }
 
-/// Returns true if only a raw pizza keeps the arm from unloading. Since rules version 9, an arm that waits for a person's verdict is not
-/// available, and so has no exits.
+/// Returns true if only a raw pizza keeps the arm from unloading. An arm that waits for a person's verdict is not available, and so
+/// has no exits.
 pub(super) fn can_be_freed(kitchen: &Kitchen, arm: &Device) -> bool {
     let is_raw = |pizza: &Pizza| pizza.state == PizzaState::Prepped && pizza.gate.is_some();
     let held = arm.lanes.values().next().and_then(|lane| lane.content);

@@ -1,6 +1,5 @@
-//! Schedules timed unloads (since rules version 4). Shortly before a bake ends, an idle robot is instructed to wait for a given delay and
-//! then unload the pizza. The robot starts when its own timer expires, even if the kitchen has lost its quorum or its brokers in the
-//! meantime.
+//! Schedules timed unloads. Shortly before a bake ends, an idle robot is instructed to wait for a given delay and then unload the pizza.
+//! The robot starts when its own timer expires, even if the kitchen has lost its quorum or its brokers in the meantime.
 //!
 //! The pizza stays BAKING until its bake ends. The instruction is sent as late as possible, because it ties the pizza to one robot. Sending
 //! it earlier would not help, because a robot only starts tasks within `orphan_ms` of its last lease.

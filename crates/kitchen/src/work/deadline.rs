@@ -125,7 +125,6 @@ fn transfer_deadline(kitchen: &Kitchen, pizza: &Pizza) -> Option<Millis> {
 }
 
 /// Returns the extra time allowed for a transfer if the oven has been loaded but still needs a lease before it can start baking.
-/// Applies since rules version 3.
 fn lease_wait_ms(kitchen: &Kitchen, pizza: &Pizza) -> Option<Millis> {
     let bake = kitchen.attempts.latest(pizza.id, Job::Bake).filter(|bake| bake.state == AttemptState::Accepted)?;
     let is_loaded = kitchen.devices.lane(bake.lane())?.content.is_some();
@@ -144,7 +143,7 @@ pub(crate) fn extend_report_deadlines(kitchen: &mut Kitchen) {
 }
 
 /// Cancels unload attempts whose instructions expired during an outage. Expired instructions are not resent, so the robots would
-/// otherwise stand idle until the report deadline. Applies since rules version 4.
+/// otherwise stand idle until the report deadline.
 pub(crate) fn cancel_expired_unloads(kitchen: &mut Kitchen) {
     let has_expired = |a: &&Attempt| {
         let instruction = kitchen.outbox.get(&a.instruction).filter(|_| a.state == AttemptState::Planned);

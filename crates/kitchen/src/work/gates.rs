@@ -214,8 +214,8 @@ fn close_gate(kitchen: &mut Kitchen, id: PizzaId) {
     }
 }
 
-/// Releases a packed pizza, so that it can be handed over to the customer. Since rules version 3, a pizza is not released until all of
-/// its inspections have ended, because a verdict may arrive late.
+/// Releases a packed pizza, so that it can be handed over to the customer. A pizza is not released until all of its inspections have
+/// ended, because a verdict may arrive late.
 fn release(kitchen: &mut Kitchen, id: PizzaId) {
     let is_look = |attempt: &AttemptId| attempt.task.job.action() == Action::Inspect;
     if !kitchen.attempts.ids_of(id).iter().any(is_look) {

@@ -1,7 +1,7 @@
 //! Ensures that a timeout caused by a hold is not counted as a device failure.
 //!
 //! A device's watchdog keeps running during a hold, so a long hold makes the task time out. The pizza is remade, but no failure is recorded
-//! for the device. Since rules version 8, a hold excuses only the time that it lasted.
+//! for the device. A hold excuses only the time that it lasted.
 
 use super::attempt::{Attempt, HeldTime, Outcome};
 use crate::{Kitchen, Millis, devices};

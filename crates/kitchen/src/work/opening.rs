@@ -84,8 +84,8 @@ pub(crate) fn open_attempt(kitchen: &mut Kitchen, pizza: PizzaId, start: Start) 
     id
 }
 
-/// Returns the watchdog timeout for an action: twice the expected time plus two seconds. Since rules version 3, the result is
-/// at least the maximum duration that the device declares.
+/// Returns the watchdog timeout for an action: twice the expected time plus two seconds. The result is at least the maximum duration
+/// that the device declares.
 pub(crate) fn watchdog_ms(kitchen: &Kitchen, device: &DeviceId, action: Action, ms: Millis) -> Millis {
     let by_pace = 2 * devices::expected_ms(kitchen, device, action, ms).max(ms) + 2_000;
     by_pace.max(kitchen.devices.declared_ms(device, action).1)

@@ -79,7 +79,7 @@ pub enum After {
 pub struct Params {
     /// Planned duration.
     pub ms: Millis,
-    /// For a prep, finish or inspect task, the recipe. Since rules version 10, also for a transfer.
+    /// For a prep, finish, inspect or transfer task, the recipe.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recipe: Option<String>,
     /// For a bake, the oven program.

@@ -92,7 +92,7 @@ pub(super) fn ask_about_discarded_on_shelf(kitchen: &mut Kitchen, attempt: &Atte
 }
 
 /// Asks an operator to remove a discarded pizza from its shelf, because robots do not clear shelves. However, a robot that is already
-/// fetching the pizza may get to it first, so since rules version 9 the question waits for that robot.
+/// fetching the pizza may get to it first, so the question waits for that robot.
 pub(crate) fn ask_about_shelf_of(kitchen: &mut Kitchen, pizza: &Pizza) {
     let is_fetched = kitchen.attempts.latest(pizza.id, Job::Fetch).is_some();
     if let Some(place) = pizza.place().filter(|p| is_on_shelf(kitchen, p) && !is_fetched).cloned()

@@ -93,13 +93,8 @@ impl Allergy {
     }
 
     pub fn is_empty(&self) -> bool {
-        self.avoid.is_empty() && !self.has_later_parts()
-    }
-
-    /// Returns true if it has anything that rules version 10 lacks.
-    pub(crate) fn has_later_parts(&self) -> bool {
         let has_texts = !self.unread.is_empty() || !self.staff_notes.is_empty() || self.has_settled_words();
-        has_texts || !self.exemptions.is_unused() || !self.received.is_empty()
+        self.avoid.is_empty() && !has_texts && self.exemptions.is_unused() && self.received.is_empty()
     }
 
     /// Returns true if the guest's words may be about an allergy, even after a person has read them.

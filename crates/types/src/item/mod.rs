@@ -13,7 +13,7 @@ use crate::ids::{BadId, OptionId, RecipeId};
 
 pub use choice::{Choice, Part, QUANTITY_MAX, Quantity};
 pub use format::{read_items, read_optional_items};
-pub use note::{NOTE_CHARS_MAX, check_note, shorten_note, validate_note, validate_short_note};
+pub use note::{NOTE_CHARS_MAX, check_note, shorten_note, validate_note};
 
 /// Maximum number of options per item. This limit and `NOTE_BYTES_MAX` ensure that an instruction never exceeds 4,096 bytes, the most that
 /// devices accept.

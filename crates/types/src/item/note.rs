@@ -5,7 +5,7 @@ use crate::text::validate_text;
 
 /// Maximum length of a note. Square allows 2,000 characters for an item, to which the guest's answers to questions are added.
 pub const NOTE_CHARS_MAX: usize = 3_000;
-/// Maximum size of a note as JSON in an instruction. Before rules version 8, no note was larger.
+/// Maximum size of a note as JSON in an instruction.
 pub(crate) const NOTE_BYTES_MAX: usize = 500;
 
 /// Rejects a note that is too long or contains control characters.
@@ -18,14 +18,6 @@ pub fn validate_note(note: &str) -> Result<(), Flaw> {
     match note.chars().count() {
         ..=NOTE_CHARS_MAX => validate_text("note", note),
         characters => Err(Flaw::LongLabel { field: "note".to_owned(), characters, max: NOTE_CHARS_MAX }),
-    }
-}
-
-/// Like `validate_note`, with the limit before rules version 8.
-pub fn validate_short_note(note: &str) -> Result<(), Flaw> {
-    match count_json_bytes(note) {
-        ..=NOTE_BYTES_MAX => validate_text("note", note),
-        bytes => Err(Flaw::LongNote { bytes, max: NOTE_BYTES_MAX }),
     }
 }
 

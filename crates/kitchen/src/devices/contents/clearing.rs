@@ -61,8 +61,8 @@ pub(crate) fn clear_lanes(kitchen: &mut Kitchen) {
     }
 }
 
-/// Returns true if no attempt is using the lane. Since rules version 3, the bake of a discarded pizza is ignored here, so that a robot
-/// can take that pizza out before the bake has finished.
+/// Returns true if no attempt is using the lane. The bake of a discarded pizza is ignored here, so that a robot can take that pizza out
+/// before the bake has finished.
 fn is_unused(lane: &LaneState, content: Content) -> bool {
     let is_its_bake = |a: &AttemptId| a.task.job == Job::Bake && content == Content::Pizza(a.task.pizza);
     lane.busy.is_empty() || lane.busy.iter().all(is_its_bake)

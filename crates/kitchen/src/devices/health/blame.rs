@@ -1,4 +1,4 @@
-//! Withdraws a failure that a late report has refuted. Since rules version 11. Called by `work::outcome`.
+//! Withdraws a failure that a late report has refuted. Called by `work::outcome`.
 //!
 //! A device is blamed if it is overdue or silent during a task. If the task had already succeeded by then, only the news was late.
 

@@ -1,8 +1,7 @@
 //! Enforces two limits on bake time: each oven's declared maximum, and a kitchen-wide ceiling. The ceiling can be changed only in the
 //! nodes' configuration files.
 //!
-//! The node that takes charge writes the ceiling into the replicated state, so that all replicas make the same decisions. Both limits were
-//! introduced in rules version 3.
+//! The node that takes charge writes the ceiling into the replicated state, so that all replicas make the same decisions.
 
 use serde::{Deserialize, Serialize};
 

@@ -143,7 +143,7 @@ fn reply_for_missing_pizza(kitchen: &Kitchen, id: PizzaId, archive: &dyn Archive
     Err(Denial::NothingToRemake { pizza: id, state, hint })
 }
 
-/// Refuses to remake a pizza whose item has been removed from the order. Removing items requires rules version 6.
+/// Refuses to remake a pizza whose item has been removed from the order.
 fn check_not_removed(order: &Order, pizza: PizzaId) -> Result<(), Denial> {
     if order.changes.removed.contains_key(&pizza.item) {
         let hint = Hint::ItemRemoved;

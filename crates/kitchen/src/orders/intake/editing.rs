@@ -28,7 +28,7 @@ pub struct Edit {
     /// The caller's decision to accept all conflicts with the allergy.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub consent: Option<crate::orders::order::RemakeRequest>,
-    /// If not empty, `consent` covers only these conflicts. This field and the next were added in rules version 11.
+    /// If not empty, `consent` covers only these conflicts.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub shown_conflicts: std::collections::BTreeSet<crate::allergens::Conflict>,
     /// For each of `items`, the allergens that its guest avoids.

@@ -51,7 +51,7 @@ pub(crate) fn measure_age(kitchen: &Kitchen, at: Millis, wall: u64) -> Millis {
     kitchen.now().saturating_sub(at).max(by_wall)
 }
 
-/// Cancels an order. Since rules version 6, the cancellation of an unknown order is remembered.
+/// Cancels an order. The cancellation of an unknown order is remembered.
 pub(crate) fn cancel_or_remember(
     kitchen: &mut Kitchen,
     entry: &Entry,
