@@ -218,10 +218,6 @@ pub(super) fn check_emergency_stop(kitchen: &mut Kitchen, id: &DeviceId, report:
 }
 
 fn check_safety(kitchen: &mut Kitchen, id: &DeviceId, report: &Report) {
-    if report.fence > kitchen.epoch() {
-        let question = Question::ObeysAnotherController { device: id.clone(), seen: report.fence };
-        people::raise_once(kitchen, question);
-    }
     check_emergency_stop(kitchen, id, report);
     if report.errors.iter().any(|e| e == "OVERDUE") {
         work::discard_reported_overdue(kitchen, id, &report.overdue);
