@@ -138,6 +138,6 @@ async fn backend_can_assign_order_with_options_and_remove_recipes() {
 async fn new_fields_are_refused_under_older_rules_version() {
     let kitchen = Kitchen::under(Rules::OLDEST, 1, Options::open()).await;
     let mut settings = kitchen.get("/v1/kitchen/settings").await.expect(StatusCode::OK);
-    settings["multi_door_ovens"] = json!(["oven1"]);
+    settings["guard_declared"] = json!(true);
     kitchen.put("/v1/kitchen/settings", settings).await.problem(409, "rules-too-old");
 }

@@ -69,6 +69,7 @@ impl Scene {
         {
             let device: DeviceId = name.parse().expect("a valid ID");
             let facts = intake::to_facts(&facts(kind));
+            scene.memory.described.insert(device.clone());
             scene.apply_in_tenure(Command::RecordFacts { device: device.clone(), boot: BOOT, facts });
             let report = scene.report(1);
             scene.memory.reports.insert(device.clone(), report.clone());

@@ -82,9 +82,12 @@ fn upgrade_merges_incidents_raised_under_older_rules() {
     line.pass(1_000);
     let old = Question::ObeysAnotherController { device: "oven1".parse().unwrap(), seen: Epoch::new(9, 1) };
     let reword = |incident: &mut brigade_kitchen::Incident| incident.question = old.clone();
+    let believe = |device: &mut brigade_kitchen::Device| {
+        (device.uncontrolled, device.fence, device.life) = (None, Epoch::new(9, 1), brigade_kitchen::Life::Live);
+    };
     line.age_rows(Rules(4), |state| {
         crate::line::edit_table(state, b'i', reword);
-        crate::line::edit_table(state, b'd', |device: &mut brigade_kitchen::Device| device.uncontrolled = None);
+        crate::line::edit_table(state, b'd', believe);
     });
     line.tenure(Command::IdentifyCluster { id: ClusterId(1) });
     assert_eq!((line.questions().len(), line.kitchen().status().bake.up), (1, 0));

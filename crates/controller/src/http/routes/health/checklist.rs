@@ -43,7 +43,7 @@ pub(crate) async fn show(State(api): State<Api>) -> Answer<Checklist> {
             ("alerts", has_working_receiver(kitchen)),
             ("pizza", packed > 0),
         ];
-        if kitchen.recipes().any(|recipe| needs_allergen_check(recipe)) {
+        if kitchen.recipes().any(needs_allergen_check) {
             steps.insert(1, ("allergens", false));
         }
         Checklist::new(packed < TEST_PIZZAS_MAX, &steps)
