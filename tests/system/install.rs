@@ -91,7 +91,8 @@ tests! {
         three_nodes_of_each_release_open_whole_and_cook,
         backup_of_each_release_is_restored_whole,
         any_majority_converts_every_acknowledged_order,
-        killed_conversion_succeeds_when_repeated;
+        killed_conversion_succeeds_when_repeated,
+        copies_accept_each_other_and_are_taken_again;
     doctor:
         each_ok_changes_when_its_subject_breaks;
     upkeep:

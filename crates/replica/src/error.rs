@@ -57,8 +57,9 @@ pub enum Error {
     OlderRules { index: u64 },
     /// The rows are from before `Rules::OLDEST`. Only `check_data` returns this.
     #[error(
-        "the kitchen uses rules version {found}, so it can't cook while its nodes restart with this release one by one. Finish the upgrade \
-         to rules version {oldest} first, or restart all nodes at once, which converts their data (docs/operate/upgrades.md)",
+        "the configuration is valid, but the kitchen uses rules version {found}, so it can't cook while its nodes restart with this release \
+         one by one. Finish the upgrade to the previous release (rules version {oldest}) first, or restart all nodes at once, which \
+         converts their data (docs/operate/upgrades.md)",
         oldest = Rules::OLDEST
     )]
     NeedsConversion { found: Rules },

@@ -1,6 +1,7 @@
 """Opens the kitchens that `recording` has stored for each release, and upgrades a real kitchen of the last release."""
 
 import itertools
+import json
 import os
 import shutil
 import struct
@@ -144,6 +145,7 @@ def any_majority_converts_every_acknowledged_order(network):
         first, second = (box for box in boxes if box is not boxes[absent])
         lone = start(first).wait_for_output("once a majority of the nodes runs this release")
         assert CONVERTED not in lone.output
+        first.start(f"brigade doctor --config {first.state}/node.toml").wait_for_output("Upgrade the others now")
         start(second)
         assert list_open_orders(first) >= OPEN_ORDERS
         assert CONVERTED not in start(boxes[absent]).wait_for_output("must be converted").output
@@ -165,6 +167,30 @@ def killed_conversion_succeeds_when_repeated(network):
         start(box)
     assert list_open_orders(boxes[0]) >= OPEN_ORDERS
     check_rows(stop_once_equal(boxes), read_rows(folder / "replayed.backup"), LASTING_TABLES)
+
+
+def return_to_copy(box):
+    """The copy's identity file becomes older than any that the peers have seen, as if they had been upgraded later."""
+    data = box.state / "data"
+    (copy,) = data.glob("rules*")
+    for name in ("db", "snapshots"):
+        shutil.rmtree(data / name)
+    (copy / "db").rename(data / "db")
+    identity = json.loads((copy / "identity.json").read_text())
+    (data / "identity.json").write_text(json.dumps(identity | {"edition": 1}))
+    (copy / "identity.json").unlink()
+
+
+def copies_accept_each_other_and_are_taken_again(network):
+    boxes, _ = unpack(network, OLDEST_RULES - 1)
+    for _ in range(2):
+        for box in boxes:
+            start(box)
+        assert list_open_orders(boxes[0]) >= OPEN_ORDERS
+        boxes[0].start(f"brigade doctor --config {boxes[0].state}/node.toml").wait_for_output("-entry")
+        stop_once_equal(boxes)
+        for box in boxes:
+            return_to_copy(box)
 
 
 def switch_program(box, folder):

@@ -36,16 +36,13 @@ pub(super) async fn wait_for_conversion(inner: &Weak<Inner>) {
             return;
         }
         let result = node.try_conversion(began.elapsed() >= PATIENCE).await;
-        if result.is_err() || (Instant::now() >= warn_at && node.replica().awaits_conversion()) {
+        if let Err(error) = &result {
+            warn!("This node could not convert the kitchen's data, and will try again: {error}");
+        } else if Instant::now() >= warn_at
+            && let Some(reason) = node.explain_pending_conversion()
+        {
             warn_at = Instant::now() + WARN_EVERY;
-            match &result {
-                Ok(()) => warn!(
-                    "This node's data has rules version {}, and is converted once a majority of the nodes runs this release. Upgrade the \
-                     others now (docs/operate/upgrades.md)",
-                    node.kitchen().rules()
-                ),
-                Err(error) => warn!("This node could not convert the kitchen's data, and will try again: {error}"),
-            }
+            warn!("Waiting, because {reason}");
         }
         drop(node);
         sleep(if result.is_ok() { TRY_EVERY } else { WARN_EVERY }).await;
@@ -53,6 +50,20 @@ pub(super) async fn wait_for_conversion(inner: &Weak<Inner>) {
 }
 
 impl RaftNode {
+    /// Says what this replica waits for, and what to do about it. Returns None if its data is up to date.
+    pub fn explain_pending_conversion(&self) -> Option<String> {
+        if !self.replica().awaits_conversion() {
+            return None;
+        }
+        let converter = self.store().and_then(|store| find_converter(&store)).ok().flatten();
+        let step = match converter.filter(|node| *node != self.node_id()) {
+            Some(node) => format!("by node {node}. Start that node, or restore the kitchen if it is lost for good"),
+            None => "once a majority of the nodes runs this release. Upgrade the others now".to_owned(),
+        };
+        let rules = self.kitchen().rules();
+        Some(format!("this node's data has rules version {rules}, and is converted {step} (docs/operate/upgrades.md)"))
+    }
+
     /// Returns the voters of each configuration. There are two during a change of the members.
     pub(super) async fn read_voters(&self) -> io::Result<Vec<BTreeSet<NodeId>>> {
         let read = self.raft().with_raft_state(|state| state.membership_state.effective().membership().clone());

@@ -12,6 +12,8 @@ mod convert;
 mod copy;
 mod cut;
 
+pub use copy::is_conversion_copy;
+
 use std::io;
 use std::path::Path;
 use std::sync::Arc;

@@ -10,7 +10,7 @@ use brigade_controller::config::Config;
 use brigade_net::backup_copies::Copies;
 use brigade_net::backups::{Status, mounts};
 use brigade_net::clock::wall_ms;
-use brigade_replica::backup;
+use brigade_replica::{backup, is_conversion_copy};
 
 use super::Finding;
 use crate::local_node::LocalNode;
@@ -60,13 +60,14 @@ pub(crate) fn check_node_backups(config: &Config, upkeep: Option<&BackupsView>) 
     findings
 }
 
-/// Names the backups that no node deletes: those of former nodes, and those that were kept before a switch of the rules.
+/// Names the backups that no node deletes: those of former nodes, and those that were kept before a switch of the rules or a conversion.
 fn check_lasting_backups(config: &Config, dir: &Path, upkeep: &BackupsView) -> Option<Finding> {
     let is_lasting = |name: &String| {
         let owner = name.strip_prefix(&format!("{}-node", config.kitchen)).and_then(|rest| rest.split_once('-'));
         let is_former =
             |node: &str| !upkeep.nodes.is_empty() && upkeep.nodes.iter().all(|it| it.node.to_string() != node);
-        name.ends_with(".backup") && owner.is_some_and(|(node, rest)| is_former(node) || rest.contains("-rules"))
+        let is_kept = owner.is_some_and(|(node, rest)| is_former(node) || rest.contains("-rules"));
+        (name.ends_with(".backup") && is_kept) || is_conversion_copy(name)
     };
     let files = [dir, &config.data_dir].into_iter().flat_map(std::fs::read_dir).flatten().flatten();
     let names: Vec<String> = files.filter_map(|file| file.file_name().into_string().ok()).filter(is_lasting).collect();

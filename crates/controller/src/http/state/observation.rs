@@ -53,6 +53,9 @@ impl Api {
 /// Returns the reason why this replica's state may be stale: it has no leader or no quorum. Returns None if it has both.
 pub(crate) async fn cut_off(api: &Api) -> Option<String> {
     let node = api.node();
+    if let Some(reason) = node.explain_pending_conversion() {
+        return Some(reason);
+    }
     if node.status().leader.is_none() {
         return Some("no leader is known: check that a majority of the replicas is running and connected".to_owned());
     }
