@@ -61,7 +61,7 @@ pub(crate) async fn list(
     params(("id" = u64, Path, description = "Incident ID.")),
     request_body = DecisionBody,
     responses((status = 200, body = IncidentView)),
-    extensions(("x-problems" = json!([Kind::UnknownIncident, Kind::UnknownDevice]))),
+    extensions(("x-problems" = json!([Kind::UnknownIncident, Kind::UnknownDevice, Kind::RulesTooOld]))),
 )]
 pub(crate) async fn decide(
     State(api): State<Api>,

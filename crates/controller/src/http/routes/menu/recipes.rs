@@ -138,7 +138,7 @@ pub(crate) async fn settings(State(api): State<Api>, Query(q): Query<Plain>) -> 
     tag = "menu",
     request_body = AllSettings,
     responses((status = 200, body = AllSettings)),
-    extensions(("x-problems" = json!([Kind::UnknownDevice]))),
+    extensions(("x-problems" = json!([Kind::UnknownDevice, Kind::RulesTooOld]))),
 )]
 pub(crate) async fn configure(
     State(api): State<Api>,
