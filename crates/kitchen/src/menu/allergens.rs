@@ -72,7 +72,7 @@ pub(super) fn note_removals(kitchen: &mut Kitchen, new: &Recipe) {
     let Some(old) = kitchen.recipes.get(&new.id) else {
         return;
     };
-    // The tag that stands for "unconfirmed" in old rows is no allergen.
+    // Old rows mark an unconfirmed list with a tag among the allergens. That tag must not count as a removed allergen.
     let own = old.state_allergens().allergens;
     let removals = kitchen.scratch.removed_allergens.get_or_insert_default();
     let of_options = old.options.iter().map(|(id, option)| (Some(id.clone()), &option.allergens));

@@ -1,7 +1,7 @@
 //! Applies the entries that an earlier release has stored but not applied, under today's rules.
 //!
-//! A node that is lost may have applied such an entry, and acknowledged it. No row says what it answered, so an order that today's rules
-//! refuse is accepted, and waits for a person. So does an order whose edit they refuse, and that order keeps the edit's allergy.
+//! A lost node may have applied such an entry and acknowledged it, but no row records its answer. If today's rules refuse an order, it is
+//! therefore accepted anyway, and waits for a person. If they refuse an edit, the order keeps the edit's allergy, and also waits.
 
 use crate::message::Denial;
 use crate::{Applied, Archive, Command, Entry, Kitchen, OrderChange, Reply, orders, phases};

@@ -1,5 +1,5 @@
-//! Chooses the one replica that converts a kitchen. As in an election, it needs a majority whose logs are no newer than its own, so its log
-//! has every committed entry. Unlike a vote, a grant is final, because two conversions would give two different states.
+//! Chooses the replica that converts a kitchen. A majority must grant its claim, and a replica with a newer log never does. The chosen
+//! replica therefore has every committed entry. Unlike a vote, a grant is final, because two conversions would give different states.
 
 use std::cmp::Reverse;
 use std::io;
