@@ -5,6 +5,7 @@
 
 pub mod backups;
 mod chronicle;
+mod diagnosis;
 mod enrolled;
 mod printing;
 mod retention;
@@ -32,6 +33,7 @@ use crate::enrolment::roster::Roster;
 use crate::enrolment::{neighbours, renewal};
 use crate::http;
 use crate::leader::backend_sync::contact;
+use crate::leader::backend_sync::relay::Relay;
 use crate::leader::{self, HeartbeatRecorder};
 use crate::upkeep::Upkeep;
 use crate::upkeep::upgrade::Watcher;
@@ -118,6 +120,31 @@ async fn serve(config: Arc<Config>, watcher: Option<Arc<Watcher>>, stop: &Cancel
         Upkeep::new(node.clone(), config.clone(), webhook_sender.clone(), peers_dialer.clone(), status.clone());
     let routes = route_peers(node.clone(), recorder.clone(), status.subscribe()).merge(upkeep.route());
     let routes = routes.merge(enrolled::route_peers(&node, &config, status.subscribe(), stop));
+    let options = leader::Options {
+        signing_key,
+        broker_dialer: dialer.clone(),
+        peer_dialer: peers_dialer.clone(),
+        ..config.leader_options()
+    };
+    let options = Arc::new(options);
+    let relay = Relay::new(node.clone(), options.clone());
+    let routes = routes.merge(relay.route());
+    let (handovers, requests) = mpsc::channel(4);
+    let sources = http::Sources {
+        node: node.clone(),
+        handovers: handovers.clone(),
+        leader: status.subscribe(),
+        cluster: describe_cluster(&config),
+        dialer: dialer.clone(),
+        peer_dialer: peers_dialer.clone(),
+        access: access.clone(),
+        polled: config.backend.as_ref().filter(|b| b.mode == Mode::Poll).map(BackendConfig::change_limits),
+        webhooks: config.webhooks.clone(),
+        more_metrics: Some(Arc::new(telemetry::record())),
+        stop: supervisor.watch_services(),
+    };
+    let router = http::Api::router_with_status(sources, status.clone(), Some((config.clone(), upkeep.clone())));
+    let routes = routes.merge(http::Api::route_calls(router.clone()));
     supervisor.spawn_server("peer-server", |stop| serve_peers(peers, node.clone(), routes, peers_acceptor, stop));
     if let Some(tls) = tls {
         supervisor.spawn("revocations", tls.revocations, |revocations, stop| revocations.follow(stop));
@@ -126,23 +153,14 @@ async fn serve(config: Arc<Config>, watcher: Option<Arc<Watcher>>, stop: &Cancel
     if enrolled::may_create_cluster(&config) {
         node.bootstrap().await?;
     }
-    let (handovers, requests) = mpsc::channel(4);
-    let roster = Roster { node: node.clone(), config: config.clone(), handovers: handovers.clone() };
+    let roster = Roster { node: node.clone(), config: config.clone(), handovers };
     enrolled::spawn_duties(&mut supervisor, roster, reload_broker, (&peers_dialer, &status), stop);
-    let sources = |stop| http::Sources {
-        node: node.clone(),
-        handovers,
-        leader: status.subscribe(),
-        cluster: describe_cluster(&config),
-        dialer: dialer.clone(),
-        access: access.clone(),
-        polled: config.backend.as_ref().filter(|b| b.mode == Mode::Poll).map(BackendConfig::change_limits),
-        webhooks: config.webhooks.clone(),
-        more_metrics: Some(Arc::new(telemetry::record())),
-        stop,
-    };
-    let whole = (config.clone(), upkeep.clone());
-    supervisor.spawn_server("api-server", |stop| serve_api(api, sources(stop), status.clone(), whole, acceptor));
+    supervisor.spawn_server("api-server", |stop| serve_api(api, router, acceptor, stop));
+    supervisor.spawn_observer(
+        "diagnosis",
+        (node.clone(), dialer, relay, recorder.clone()),
+        |(node, dialer, relay, recorder)| diagnosis::run(node, dialer, relay, recorder),
+    );
     let common = (node.clone(), peers_dialer.clone(), status.clone());
     supervisor.spawn_observer("control", (common.clone(), recorder.clone()), |((node, dialer, status), recorder)| {
         leader::control::follow(node, dialer, recorder, status)
@@ -170,9 +188,7 @@ async fn serve(config: Arc<Config>, watcher: Option<Arc<Watcher>>, stop: &Cancel
         supervisor.spawn_observer("program", input, |(watcher, upkeep, stop)| watcher.run(upkeep, stop));
     }
     supervisor.spawn_observer("upkeep", upkeep, Upkeep::run);
-    let options =
-        leader::Options { signing_key, broker_dialer: dialer, peer_dialer: peers_dialer, ..config.leader_options() };
-    let leading = leader::run(Arc::new(options), node, recorder, status, requests, stop.clone());
+    let leading = leader::run(options, node, recorder, status, requests, stop.clone());
     let leading = Task::essential("leader", task::fail_unless_stopped("leader", leading, stop.clone())).spawn();
     info!("Node {} of kitchen {} is listening on {api_address}", config.node, config.kitchen);
     supervisor.supervise(leading, stop).await.map_or(Ok(()), |why| Err(Stopped(why).into()))
@@ -321,16 +337,8 @@ async fn serve_peers(
     }
 }
 
-async fn serve_api(
-    listener: TcpListener,
-    sources: http::Sources,
-    status: Arc<watch::Sender<leader::Status>>,
-    whole: (Arc<Config>, Arc<Upkeep>),
-    acceptor: Option<Acceptor>,
-) {
+async fn serve_api(listener: TcpListener, router: Router, acceptor: Option<Acceptor>, stop: CancellationToken) {
     let limits = http::Limits { connections_max: http::CONNECTIONS_MAX, ..http::Limits::default() };
-    let stop = sources.stop.clone();
-    let router = http::Api::router_with_status(sources, status, Some(whole));
     if let Err(error) = http::serve_with(listener, router, limits, acceptor, stop).await {
         error!(%error, "The API server failed");
     }

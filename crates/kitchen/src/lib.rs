@@ -55,7 +55,7 @@ pub use orders::numbering::BusinessDay;
 pub use orders::order::{ArchivedOrder, Order, OrderStatus};
 pub use orders::outage::Delay;
 pub use orders::pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
-pub use orders::standstill::StandstillWatch;
+pub use orders::standstill::{Hindrance, LongWait, StandstillWatch};
 pub use orders::stranded::Stranded;
 pub use people::access::{NewToken, Role, Token, TokenHash};
 pub use people::audit::{AuditContext, AuditOutcome, AuditRecord};

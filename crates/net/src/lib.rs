@@ -27,6 +27,8 @@ pub mod loopback;
 pub mod output;
 pub mod presence;
 #[cfg(feature = "server")]
+pub mod probe;
+#[cfg(feature = "server")]
 pub mod program;
 #[cfg(feature = "server")]
 pub mod secret;

@@ -39,7 +39,7 @@ mod types;
 mod decoders;
 
 pub use clock::{Anchor, ReplicatedClock, Stamp};
-pub use contact::{PeerClocks, REMOVED, is_removed};
+pub use contact::{Diagnosis, PeerClocks, REMOVED, is_removed};
 pub use conversion::{check_data, is_conversion_copy};
 pub use error::{Error, EventsError, MemberError, MissingResource, ProposeError, ReadError, TransferError};
 pub use fatal::EXIT_CODE;

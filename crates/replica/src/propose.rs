@@ -10,14 +10,15 @@ use openraft::ReadPolicy;
 use openraft::errors::{ClientWriteError, ForwardReason, ForwardToLeader, LinearizableReadError, RaftError};
 use tokio::time::{Instant, sleep, timeout_at};
 
-use brigade_kitchen::{AuditContext, Command, Entry, Epoch, Event, Kitchen, Reply, Rules};
+use brigade_kitchen::{AuditContext, Command, Entry, Epoch, Event, Kitchen, NodeId, Reply, Rules};
 
 use super::codec;
 use super::error::{ProposeError, ReadError};
 use super::node::RaftNode;
 use super::options::Options;
 use super::status::LeaderInfo;
-use super::types::{Observed, Types};
+use super::transport::wire;
+use super::types::{Observed, Peer, Types};
 
 /// A command that was committed and applied on this node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -177,7 +178,8 @@ impl RaftNode {
     /// leader.
     pub async fn read_barrier(&self) -> Result<u64, ReadError> {
         let limit = Instant::now() + self.options().propose_limit;
-        let index = timeout_at(limit, self.find_read_index()).await.unwrap_or(Err(ReadError::NoQuorum))?;
+        let index =
+            timeout_at(limit, self.find_read_index(self.find_detour())).await.unwrap_or(Err(ReadError::NoQuorum))?;
         let mut applied = self.applied_watch();
         match timeout_at(limit, applied.wait_for(|applied| *applied >= index)).await {
             Ok(Ok(_)) => Ok(index),
@@ -186,8 +188,9 @@ impl RaftNode {
         }
     }
 
-    /// Gets the read index from the leader. Starts again if the leader changes, because a silent one would never respond.
-    async fn find_read_index(&self) -> Result<u64, ReadError> {
+    /// Gets the read index from the leader, through `detour` if there is one. Starts again if the leader changes, because a silent one
+    /// would never respond.
+    pub(crate) async fn find_read_index(&self, mut detour: Option<(NodeId, Peer)>) -> Result<u64, ReadError> {
         loop {
             let leader = match self.read_index().await {
                 Err(ReadError::NotLeader { leader: Some(leader) }) => leader,
@@ -195,7 +198,7 @@ impl RaftNode {
             };
             tokio::select! {
                 biased;
-                index = self.ask_read_index(&leader) => return index,
+                index = self.ask_read_index(&leader, detour.take()) => return index,
                 () = self.wait_until_superseded(leader.node) => {}
             }
         }
@@ -216,10 +219,11 @@ impl RaftNode {
         }
     }
 
-    async fn ask_read_index(&self, leader: &LeaderInfo) -> Result<u64, ReadError> {
+    async fn ask_read_index(&self, leader: &LeaderInfo, detour: Option<(NodeId, Peer)>) -> Result<u64, ReadError> {
         let not_leader = || ReadError::NotLeader { leader: Some(leader.clone()) };
-        let peer = self.peers().remove(&leader.node).ok_or_else(not_leader)?;
-        let response = self.network().read_index(leader.node, &peer, self.options().propose_limit).await;
+        let path = if detour.is_some() { wire::RELAYED_READ_INDEX } else { wire::READ_INDEX };
+        let (node, peer) = detour.or_else(|| self.peers().remove_entry(&leader.node)).ok_or_else(not_leader)?;
+        let response = self.network().read_index(node, &peer, path, self.options().propose_limit).await;
         response.map_err(|why| {
             tracing::debug!(leader = leader.node, %why, "No read index from node {}: {why}", leader.node);
             ReadError::NoQuorum

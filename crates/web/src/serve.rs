@@ -52,9 +52,10 @@ pub struct Limits {
 }
 
 impl Limits {
-    /// Returns the limits for a server that accepts connections from other replicas. These connections are few and long-lived.
+    /// Returns the limits for a server that accepts connections from other replicas. These connections are long-lived. There is room
+    /// for all requests that the replicas may forward at once, so that none of those displaces a connection of Raft.
     pub fn for_peers() -> Self {
-        Self { header_read: Duration::from_secs(120), stop: Duration::from_secs(1), ..Self::default() }
+        Self { header_read: Duration::from_secs(120), connections_max: 4_096, stop: Duration::from_secs(1) }
     }
 }
 

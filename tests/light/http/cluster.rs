@@ -31,6 +31,31 @@ async fn write_to_follower_is_visible_on_every_replica() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn write_is_forwarded_while_api_port_of_leader_is_closed() {
+    let mut kitchen = Kitchen::open(3).await;
+    let leader = kitchen.leader().await;
+    let follower = kitchen.follower().await;
+    kitchen.close_api_port(leader).await;
+    assert!(tokio::net::TcpStream::connect(kitchen.members[&leader].api.trim_start_matches("http://")).await.is_err());
+    let placed =
+        ask(Method::PUT, kitchen.url(follower, "/v1/orders/a"), Some(json!({ "items": ["margherita"] }))).await;
+    assert_eq!(placed.header("brigade-node"), leader.to_string());
+    placed.expect(StatusCode::CREATED);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn forwarded_write_reaches_no_route_of_raft() {
+    let kitchen = Kitchen::open(3).await;
+    let follower = kitchen.follower().await;
+    for path in ["/raft/greet", "/raft/transfer", "/api/v1/quotes"] {
+        let request = crate::http::support::client().post(kitchen.url(follower, path)).json(&json!({}));
+        let response = request.send().await.unwrap();
+        assert_eq!(response.status(), StatusCode::NOT_FOUND, "{path}");
+        assert_eq!(response.headers()["content-type"], "application/problem+json");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn forwarded_write_is_not_forwarded_again() {
     let kitchen = Kitchen::open(3).await;
     let follower = kitchen.follower().await;

@@ -153,6 +153,13 @@ impl Kitchen {
         }
     }
 
+    /// Closes a replica's API port, and leaves its peer port open.
+    pub async fn close_api_port(&mut self, id: NodeId) {
+        let server = self.members.get_mut(&id).expect("the replica is running").tasks.pop().expect("the port is open");
+        server.abort();
+        drop(server.await);
+    }
+
     pub fn url(&self, id: NodeId, path: &str) -> String {
         format!("{}{path}", self.members[&id].api)
     }
@@ -199,8 +206,9 @@ async fn start(options: Options, peer: TcpListener, api: TcpListener, access: ac
     let url = format!("http://{}", api.local_addr().unwrap());
     let router = Api::router(Sources { access, ..sources(&node, &stop) });
     let limits = Limits { stop: Duration::from_millis(500), ..Limits::default() };
+    let peer_routes = server::router(node.clone(), stop.clone()).merge(Api::route_calls(router.clone()));
     let tasks = vec![
-        tokio::spawn(serve(peer, server::router(node.clone(), stop.clone()), Limits::for_peers(), stop.clone())),
+        tokio::spawn(serve(peer, peer_routes, Limits::for_peers(), stop.clone())),
         tokio::spawn(serve(api, router, limits, stop.clone())),
     ];
     Member { node, api: url, stop, tasks }
@@ -223,6 +231,7 @@ pub fn sources(node: &RaftNode, stop: &CancellationToken) -> Sources {
     let status = leader::Status { node: node.node_id(), ..leader::Status::default() };
     Sources {
         dialer: Dialer::plain(),
+        peer_dialer: Dialer::plain(),
         handovers: transfer_on_request(node),
         node: node.clone(),
         leader: watch::Sender::new(status).subscribe(),

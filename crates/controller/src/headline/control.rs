@@ -1,15 +1,17 @@
 //! The answer to the question whether the devices are obeying a current controller. `leader::control` collects the evidence.
 
 use brigade_api::Message;
-use brigade_kitchen::{Kitchen, NodeId};
+use brigade_kitchen::{Kitchen, LongWait, NodeId};
+use brigade_replica::Stage;
 
 use super::ReplicaFacts;
+use super::nodes::describe_stall;
 
 /// The conclusion from the messages that the devices have recently sent.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Control {
-    /// There is nothing to judge by: the kitchen has no devices, or uses rules before version 10.
+    /// There is nothing to judge by: the kitchen has no devices.
     #[default]
     Unobserved,
     /// A device has confirmed a recent lease.
@@ -27,12 +29,13 @@ pub enum Control {
 }
 
 /// This node's conclusions from the devices' messages and from the pizzas.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Evidence {
     pub control: Control,
     /// Since when `control` has shown a standstill, in milliseconds (CLOCK_BOOTTIME).
     pub standstill_since: Option<u64>,
     pub is_cooking_stuck: bool,
+    pub long_wait: Option<LongWait>,
 }
 
 impl Control {
@@ -57,6 +60,11 @@ impl ReplicaFacts {
         self.is_cooking_stuck || (self.is_control_lost && !self.is_under_control(kitchen, wall))
     }
 
+    /// Returns true if work waits at this stage, and no other node does better than the leader.
+    pub(crate) fn is_stuck_at(&self, stage: Stage) -> bool {
+        self.stuck_stage.as_deref() == Some(stage.as_str())
+    }
+
     pub(super) fn has_controller(&self, kitchen: &Kitchen) -> bool {
         let is_claimed = kitchen.in_charge().is_some() && !kitchen.meta().cluster.has_yielded;
         is_claimed && !self.is_cut_off && !self.is_leader_sidelined && !self.is_halted
@@ -75,7 +83,9 @@ impl ReplicaFacts {
         };
         let end_maintenance = |node: NodeId| Message::new("headline.end_maintenance").with("node", node);
         // The brokers are blamed only if nothing is known against the nodes.
-        let of_nodes = self.describe_stalls().next().or_else(|| self.describe_delay());
+        // A node that has only given way to let another one try is not known to be at fault.
+        let stall = self.stalls.iter().find(|stall| stall.place != Stage::Confirmed.as_str());
+        let of_nodes = stall.map(describe_stall).or_else(|| self.describe_delay());
         let of_nodes = of_nodes.filter(|_| self.control == Control::Unanswered && !self.is_leader_sidelined);
         let cure = self.node_in_maintenance.map(end_maintenance).or(of_nodes).unwrap_or_else(|| Message::new(cure));
         Some([Message::new(cause), cure])

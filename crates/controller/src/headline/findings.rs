@@ -1,7 +1,7 @@
 //! Lists what is wrong with the cooking. The headline words it for staff. Alerts, `doctor` and head office get each problem in it.
 
 use brigade_api::Message;
-use brigade_kitchen::Kitchen;
+use brigade_kitchen::{Kitchen, NodeId};
 use brigade_protocol::health::KitchenProblem;
 use brigade_web::webhook::Severity;
 
@@ -9,7 +9,7 @@ use super::question::{describe_subject, join};
 use super::{Control, Facts, describe_backend_problem, describe_holds};
 
 /// The causes that can't be judged while no device obeys.
-const NEED_CONTROL: &[&str] = &["cannot_cook", "device", "no_progress", "ovens"];
+const NEED_CONTROL: &[&str] = &["cannot_cook", "device", "no_progress", "ovens", "stage", "waiting"];
 /// The same during a hold of the whole kitchen.
 const NEED_MOTION: &[&str] = &["cannot_cook", "device", "no_progress"];
 /// Every cause begins with the empty text.
@@ -39,6 +39,15 @@ impl Finding {
 
     fn alarm(cause: &'static str, summary: Message) -> Self {
         Self { severity: Severity::Alarm, ..Self::warn(cause, summary) }
+    }
+
+    /// Returns a warning with one problem and one sentence for each node, or None if there are no nodes.
+    fn warn_of_nodes(cause: &'static str, sentences: Vec<(NodeId, Message)>) -> Option<Self> {
+        let first = Self::warn(cause, sentences.first()?.1.clone());
+        let messages = sentences.iter().map(|(_, message)| message.clone()).collect();
+        let mut parts: Vec<_> = sentences.into_iter().map(|(node, message)| (node.to_string(), message)).collect();
+        parts.dedup_by(|(one, _), (other, _)| one == other);
+        Some(Self { parts, messages, ..first })
     }
 
     /// Makes it one problem for each subject, with the summary `problem.CAUSE`.
@@ -91,8 +100,9 @@ impl Facts {
             messages: [question].into_iter().chain(&self.reminder).cloned().collect(),
             ..Finding::warn("question", question.clone())
         };
+        let name_disk = |node: &NodeId| (*node, Message::new("headline.disk").with("node", node));
         [
-            when(self.replica.is_disk_low, "disk", "headline.disk"),
+            Finding::warn_of_nodes("disk", self.replica.low_disks.iter().map(name_disk).collect()),
             self.question.as_ref().map(ask),
             when(self.is_new, "setup", "headline.setting_up"),
             when(self.replica.is_leader_slow, "slow_nodes", "headline.slow_control"),
@@ -103,7 +113,7 @@ impl Facts {
         ]
     }
 
-    fn list_invisible_warnings(&self) -> [Option<Finding>; 6] {
+    fn list_invisible_warnings(&self) -> [Option<Finding>; 9] {
         let (cloned, outdated) = (&self.replica.cloned_nodes, &self.replica.outdated_members);
         let old_rules = Message::new("headline.old_rules").with("count", outdated.len()).with("nodes", join(outdated));
         let name_clone = |node| Finding::warn("cloned", Message::new("headline.cloned").with("node", node));
@@ -111,6 +121,9 @@ impl Facts {
             self.printer.clone().map(|message| Finding::warn("printer", message)),
             self.backend_problem.map(|problem| Finding::warn("backend", describe_backend_problem(problem))),
             self.judge_nodes(),
+            Finding::warn_of_nodes("link", self.replica.describe_defects()),
+            self.replica.describe_stuck_stage().map(|message| Finding::warn("stage", message)),
+            self.long_wait.clone().map(|message| Finding::warn("waiting", message)),
             cloned.first().map(|node| name_clone(node).split(cloned)),
             self.lacks_spare.then(|| Finding::warn("no_spare", Message::new("headline.no_spare"))),
             (!outdated.is_empty()).then(|| Finding::warn("old_rules", old_rules).split([""])),

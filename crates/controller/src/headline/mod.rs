@@ -10,6 +10,7 @@
 mod allergies;
 pub(crate) mod contact;
 mod control;
+mod defects;
 mod findings;
 mod nodes;
 mod observer;
@@ -26,7 +27,8 @@ use brigade_api::Message;
 use brigade_api::kitchen::status::BackendProblem;
 use brigade_kitchen::status::KitchenState;
 use brigade_kitchen::{
-    Action, Device, Hold, HoldTarget, Kitchen, Millis, Order, OrderStatus, Question, Standing, Urgency,
+    Action, Device, Hindrance, Hold, HoldTarget, Kitchen, LongWait, Millis, Order, OrderStatus, Question, Standing,
+    Urgency,
 };
 use brigade_protocol::health::KitchenProblem;
 use brigade_web::webhook::Severity;
@@ -107,6 +109,8 @@ struct Facts {
     /// Names the next opening of a closed kitchen. None while it is open or has something to cook.
     closure: Option<Message>,
     backend_problem: Option<BackendProblem>,
+    /// Says what a due order has long been waiting for.
+    long_wait: Option<Message>,
     /// Names of the orders that are late.
     late_orders: Vec<String>,
     /// Name of an order that is not late yet, but is forecast to be.
@@ -204,6 +208,11 @@ pub(crate) fn describe_backend_problem(problem: BackendProblem) -> Message {
 /// Returns true if the kitchen is outside its opening hours, and has nothing to cook. Its devices may then be switched off.
 pub(crate) fn is_closed(kitchen: &Kitchen, wall: u64) -> bool {
     !kitchen.is_open_at(wall) && kitchen.active_orders().next().is_none()
+}
+
+fn describe_long_wait(kitchen: &Kitchen, wait: &LongWait) -> Option<Message> {
+    let order = name_order(kitchen.order(&wait.order)?);
+    Some(Message::new("headline.order_waits").with("variant", <&str>::from(wait.hindrance)).with("order", order))
 }
 
 fn describe_printer(fault: brigade_kitchen::orders::printing::PrinterFault) -> Message {
@@ -309,6 +318,10 @@ impl Facts {
             devices_out: name(&|d| belongs(d) && !is_working(d, kitchen)),
             is_draining: meta.draining,
             backend_problem: find_backend_problem(kitchen, now, replica.backend_problem),
+            // An open question explains its own order.
+            long_wait: (replica.long_wait.as_ref())
+                .filter(|wait| wait.hindrance != Hindrance::Person || incident.is_none())
+                .and_then(|wait| describe_long_wait(kitchen, wait)),
             late_orders: kitchen.active_orders().filter(|order| order.promised_at < now).map(name_order).collect(),
             replica,
             ..Self::default()
@@ -339,6 +352,10 @@ impl Facts {
             messages.splice(..0, self.describe_stopping().filter(|_| self.holds.is_none()));
             let hidden = Vec::from_iter(self.vital_questions.iter().filter(|it| !messages.contains(it)).cloned());
             messages.extend(hidden);
+        }
+        // A cut-off replica does not know its leader's word.
+        if level == Level::Alarm && !self.replica.is_cut_off {
+            messages.extend(self.replica.describe_stuck_stage());
         }
         let text = messages.iter().map(Message::to_english).collect::<Vec<_>>().join(" ");
         Headline { level, text, messages, next_order_at: None, ovens_in_use: self.ovens_in_use }

@@ -7,6 +7,7 @@ use brigade_kitchen::NodeId;
 use brigade_replica::{RaftNode, Stall};
 
 use super::ReplicaFacts;
+use super::defects::Link;
 
 /// A delay is shown in steps of this size, so that the headline does not change with every measurement.
 const DELAY_STEP_MS: u64 = 100;
@@ -18,6 +19,11 @@ pub(super) fn is_halted(node: &RaftNode, stalls: &[Stall], missing: &[NodeId], i
     let is_stalled = |id: &NodeId| !missing.contains(id) && stalls.iter().any(|it| it.node == *id && !it.is_over);
     let is_down = |id: &&NodeId| is_stalled(id) || (missing.contains(id) && !is_cut_off);
     voters.keys().any(is_stalled) && 2 * voters.keys().filter(is_down).count() >= voters.len()
+}
+
+pub(super) fn describe_stall(stall: &Stall) -> Message {
+    let key = if stall.is_over { "headline.faltered" } else { "headline.stalled" };
+    Message::new(key).with("node", stall.node).with("stage", &stall.place)
 }
 
 impl ReplicaFacts {
@@ -33,11 +39,20 @@ impl ReplicaFacts {
 
     /// Returns one sentence for each node whose work stands still, or did a moment ago.
     pub(crate) fn describe_stalls(&self) -> impl Iterator<Item = Message> {
-        let describe = |stall: &Stall| {
-            let key = if stall.is_over { "headline.faltered" } else { "headline.stalled" };
-            Message::new(key).with("node", stall.node).with("stage", &stall.place)
+        self.stalls.iter().map(describe_stall)
+    }
+
+    /// Returns one sentence for each faulty link, unless its node is named as down.
+    pub(super) fn describe_defects(&self) -> Vec<(NodeId, Message)> {
+        let down = self.list_down_nodes();
+        let describe = |&(node, link): &(NodeId, Link)| {
+            (node, Message::new("headline.link").with("variant", <&str>::from(link)).with("node", node))
         };
-        self.stalls.iter().map(describe)
+        self.defects.iter().filter(|(node, _)| !down.contains(node)).map(describe).collect()
+    }
+
+    pub(super) fn describe_stuck_stage(&self) -> Option<Message> {
+        self.stuck_stage.as_ref().map(|stage| Message::new("headline.stage").with("stage", stage))
     }
 
     /// Like `describe_stalls`, and also names the nodes that don't answer, and a delay between the nodes.

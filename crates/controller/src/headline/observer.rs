@@ -1,11 +1,14 @@
 //! Decides when a condition has lasted long enough to be reported. An election or a start briefly looks like an outage, and staff must not
 //! be told to empty the ovens for either. The API and the leader each call an `Observer` several times a second.
 
-use brigade_api::kitchen::status::BackendProblem;
-use brigade_kitchen::{Millis, NodeId, Rules};
-use brigade_net::clock::boottime_ms;
-use brigade_replica::{RaftNode, Sideline, Stall};
+use std::collections::BTreeMap;
 
+use brigade_api::kitchen::status::BackendProblem;
+use brigade_kitchen::{LongWait, Millis, NodeId, Rules};
+use brigade_net::clock::boottime_ms;
+use brigade_replica::{Diagnosis, RaftNode, Sideline, Stall};
+
+use super::defects::{Link, Member, list_defects};
 use super::{Control, Evidence, nodes};
 use crate::upgrade_record::is_managed;
 
@@ -24,11 +27,16 @@ const ISOLATED_MS: Millis = 500;
 /// Time for which the nodes must be slow before staff are told. A busy moment passes sooner.
 const DELAYED_MS: Millis = 10_000;
 
+/// Time for which a link must be faulty before staff are told. A restart, and the reconnection after it, take less.
+const DEFECT_MS: Millis = 8_000;
+
 /// Tracks since when each condition has held on this replica.
 #[derive(Debug, Default)]
 pub(crate) struct Observer {
     control: Control,
     is_cooking_stuck: bool,
+    long_wait: Option<LongWait>,
+    defects: BTreeMap<(NodeId, Link), Millis>,
     delayed: Onset,
     uncontrolled: Onset,
     unattended: Onset,
@@ -48,7 +56,13 @@ pub(crate) struct ReplicaFacts {
     pub is_control_lost: bool,
     /// True if no robot has been able to empty an oven for equally long.
     pub are_ovens_unattended: bool,
-    pub is_disk_low: bool,
+    /// The nodes whose disks are nearly full.
+    pub low_disks: Vec<NodeId>,
+    /// The faulty links of nodes that are running.
+    pub defects: Vec<(NodeId, Link)>,
+    /// The stage at which work waits on the leader, if no other node does better.
+    pub stuck_stage: Option<String>,
+    pub long_wait: Option<LongWait>,
     pub is_member_missing: bool,
     /// True if the leader answers the devices late, and no other replica would do better.
     pub is_leader_slow: bool,
@@ -77,6 +91,7 @@ impl Observer {
         self.uncontrolled.0 = self.uncontrolled.0.or(evidence.standstill_since);
         self.control = evidence.control;
         self.is_cooking_stuck = evidence.is_cooking_stuck;
+        self.long_wait = evidence.long_wait;
     }
 
     /// Records the current conditions, and returns the facts that follow from them.
@@ -102,6 +117,7 @@ impl Observer {
         let missing_members = node.list_missing_members();
         let delay_ms = node.find_delay().map(|delay| delay.as_millis() as u64);
         let is_delayed = self.delayed.update(delay_ms.is_some(), now).exceeds(DELAYED_MS, now);
+        let mut diagnoses = node.list_diagnoses();
         let facts = ReplicaFacts {
             is_cut_off,
             is_control_lost: false,
@@ -109,7 +125,10 @@ impl Observer {
             is_leader_sidelined: leader.is_some_and(|leader| node.sideline_of(leader).is_some()),
             node_in_maintenance: nodes.find(|id| node.sideline_of(*id) == Some(Sideline::Maintenance)),
             are_ovens_unattended: self.unattended.update(!is_attended, now).exceeds(outage_ms, now),
-            is_disk_low: node.space().is_low(),
+            low_disks: diagnoses.iter().filter(|(_, it)| it.is_disk_low).map(|(id, _)| *id).collect(),
+            stuck_stage: leader.and_then(|leader| diagnoses.get_mut(&leader)?.stuck_stage.take()),
+            defects: self.observe_defects(node, diagnoses, now),
+            long_wait: self.long_wait.clone(),
             is_member_missing: !missing_members.is_empty(),
             is_leader_slow: node.is_leader_slow(),
             outdated_members: if are_rules_held { outdated } else { Vec::new() },
@@ -139,6 +158,23 @@ impl Observer {
     pub(crate) fn observe_backlog(&mut self, node: &RaftNode, is_cut_off: bool) -> bool {
         self.missed_index = if is_cut_off { u64::MAX } else { self.missed_index.min(node.find_cluster_commit()) };
         node.watch_status().borrow().applied.unwrap_or(0) < self.missed_index
+    }
+
+    /// Returns the defects that have lasted.
+    fn observe_defects(
+        &mut self,
+        node: &RaftNode,
+        diagnoses: BTreeMap<NodeId, Diagnosis>,
+        now: Millis,
+    ) -> Vec<(NodeId, Link)> {
+        let mut peers = node.peers();
+        let describe = |(id, diagnosis)| {
+            let peer = peers.remove(&id).unwrap_or_default().peer;
+            (id, Member { peer, is_witness: node.sideline_of(id) == Some(Sideline::Witness), diagnosis })
+        };
+        let present = list_defects(&diagnoses.into_iter().map(describe).collect());
+        self.defects = present.into_iter().map(|it| (it, self.defects.get(&it).copied().unwrap_or(now))).collect();
+        self.defects.iter().filter(|(_, since)| now > **since + DEFECT_MS).map(|(defect, _)| *defect).collect()
     }
 
     fn observe_isolation(&mut self, term: u64, is_cut_off: bool, now: Millis) {

@@ -94,7 +94,7 @@ fn headline_level_is_not_ok_if_there_is_any_problem() {
         |facts| facts.stalled = vec![Action::Bake],
         |facts| facts.question = Some(Message::new("question.another_cluster")),
         |facts| facts.is_draining = true,
-        |facts| facts.replica.is_disk_low = true,
+        |facts| facts.replica.low_disks = vec![1],
         |facts| facts.replica.is_member_missing = true,
         |facts| facts.replica.outdated_members = vec![3],
         |facts| facts.backend_problem = Some(BackendProblem::Rejected),
@@ -125,7 +125,7 @@ fn closed_kitchen_ignores_devices_that_are_off_but_no_other_problem() {
     let mut facts = Facts { has_controller: true, are_devices_silent: true, stalled, devices_out, ..Facts::default() };
     facts.close(Message::new("headline.closed_today").with("opens", "11:00"));
     assert_headline(&facts, Level::Ok, "Closed. Opens at 11:00.");
-    facts.replica.is_disk_low = true;
+    facts.replica.low_disks = vec![1];
     assert_eq!(facts.into_headline().level, Level::Warning);
 }
 
@@ -248,7 +248,7 @@ fn node_without_evidence_does_not_say_that_all_is_well() {
 #[test]
 fn each_problem_is_listed_beside_all_others_with_its_cure_and_its_end() {
     let replica = ReplicaFacts {
-        is_disk_low: true,
+        low_disks: vec![1],
         is_leader_slow: true,
         is_member_missing: true,
         missing_members: vec![2, 3],

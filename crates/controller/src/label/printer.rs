@@ -8,6 +8,7 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use brigade_kitchen::orders::printing::PrinterFault;
+use brigade_net::probe::PADDING_BYTES;
 
 use super::Stock;
 
@@ -30,6 +31,7 @@ const SHORTFALL_PCT: usize = 10;
 pub(crate) struct Printer {
     address: String,
     connection: Option<BufReader<TcpStream>>,
+    is_in_doubt: bool,
 }
 
 /// The state that a printer reports.
@@ -45,10 +47,11 @@ pub(crate) struct Status {
 }
 
 impl Printer {
-    pub(crate) fn new(address: &str) -> Self {
+    /// If the link `is_in_doubt`, each question is as large as a label, because a wrong MTU lets a short one pass.
+    pub(crate) fn new(address: &str, is_in_doubt: bool) -> Self {
         let has_port = address.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
         let address = if has_port { address.to_owned() } else { format!("{address}:{DEFAULT_PORT}") };
-        Self { address, connection: None }
+        Self { address, connection: None, is_in_doubt }
     }
 
     /// Returns the status of a printer that has been sent nothing.
@@ -93,14 +96,18 @@ impl Printer {
             self.connect().await?;
         }
         let mut connection = self.connection.take().ok_or(PrinterFault::Unreachable)?;
-        let answer = timeout(patience, exchange_status(&mut connection)).await.map_err(|_| PrinterFault::Silent)?;
+        let answer = timeout(patience, exchange_status(&mut connection, self.is_in_doubt))
+            .await
+            .map_err(|_| PrinterFault::Silent)?;
         self.connection = answer.is_ok().then_some(connection);
         Ok(answer)
     }
 }
 
-async fn exchange_status(connection: &mut BufReader<TcpStream>) -> io::Result<String> {
-    connection.write_all(b"~HS").await?;
+async fn exchange_status(connection: &mut BufReader<TcpStream>, is_padded: bool) -> io::Result<String> {
+    // ZPL ignores line breaks.
+    let padding = "\n".repeat(if is_padded { PADDING_BYTES } else { 0 });
+    connection.write_all(format!("{padding}~HS").as_bytes()).await?;
     let mut status = Vec::new();
     for _ in 0..3 {
         if (&mut *connection).take(PART_BYTES_MAX).read_until(ETX, &mut status).await? == 0 {

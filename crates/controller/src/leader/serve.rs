@@ -9,28 +9,26 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tracing::{debug, info, warn};
 
-use brigade_kitchen::{Command, Device, DeviceId, DeviceKind, Life, Millis, Reply};
+use brigade_kitchen::{Command, Device, DeviceId, DeviceKind, Life, Millis, NodeId, Reply};
 use brigade_mqtt::{Publication, Qos};
 use brigade_net::clock::boottime_ms;
 use brigade_net::task;
-use brigade_protocol::{AllCmd, Cmd, HEARTBEAT_MS, Heartbeat, Leader, Leaf, Lease, Payload, Receipt, Topic, encode};
-use brigade_replica::Stage;
+use brigade_protocol::{AllCmd, Cmd, Heartbeat, Leader, Leaf, Lease, Payload, Receipt, Topic, encode};
 use brigade_web::access::{Bucket, Limiter};
 
 use super::brokers::link::Inbound;
 use super::control::neglect;
-use super::fitness::impairment::{Suspicion, choose_successor};
 use super::fitness::promptness::is_quorum_overdue;
-use super::fitness::room;
+use super::fitness::stages::Detectors;
 use super::instructions::waiting_beats::Beat;
 use super::instructions::{dispatch as deciding, lease, tickets};
 use super::liveness::heartbeats::{ASK_LIMIT, HeartbeatReport, ask_others_within, locate_reports, merged};
-use super::liveness::monitor::{Impaired, ImpairmentDetector, MonitorInput, devices_to_judge, judge_liveness};
+use super::liveness::monitor::{MonitorInput, devices_to_judge, judge_liveness};
 use super::reports::intake::{MessageAction, is_outdated_leader_message, read};
 use super::reports::throttle::Throttle;
 use super::status::BrokerStatus;
 use super::tenure::{EndOfTenure, Shared};
-use crate::headline::{Control, Observer, build_headline, shorten_for_tablet};
+use crate::headline::{Observer, build_headline, shorten_for_tablet};
 
 /// Interval at which the dispatch and monitor tasks run if nothing wakes them.
 const TICK: Duration = Duration::from_millis(200);
@@ -50,15 +48,6 @@ const ZONE_TTL: Duration = Duration::from_secs(5);
 
 /// Interval at which this node asks the other replicas which heartbeats they have received, in milliseconds.
 const ASK_OTHERS_MS: Millis = 1_000;
-
-/// How long this node's leases may go unconfirmed during a standstill before it hands over, in milliseconds.
-const UNHEARD_MS: Millis = 600;
-
-/// Time that a new leader has to end a standstill.
-const TURN_MS: Millis = 2_000;
-
-/// A longer standstill has outlasted a handover, so more handovers are unlikely to end it.
-const UNHEARD_MS_MAX: Millis = 6_000;
 
 /// Limits warnings about invalid messages to a burst of 100, followed by one per second. A separate limit is needed because messages with
 /// invalid topics bypass `Throttle`.
@@ -205,7 +194,6 @@ fn note_answer(shared: &Shared, id: &DeviceId, heartbeat: &Heartbeat) {
     let kitchen = shared.node.kitchen();
     let connection = shared.memory().connections.get(id).copied();
     let mut receipts = shared.recorder.lock_receipts();
-    receipts.answered_at = boottime_ms();
     if let Some(device) = kitchen.device(id).filter(|device| device.fence == shared.epoch) {
         receipts.infer(device, connection, heartbeat.up_ms, boottime_ms());
     }
@@ -244,7 +232,7 @@ pub(super) async fn dispatch(shared: Arc<Shared>) {
         // Nothing announces that the quorum lease is back.
         let pause = if shared.quorum.is_recent() { TICK } else { RELEASE_TICK };
         let index = shared.node.applied_index();
-        if may_send(&shared) && send_due(&shared) {
+        if shared.may_send() && send_due(&shared) {
             shared.dispatched.store(index, Relaxed);
         }
         tokio::select! {
@@ -252,10 +240,6 @@ pub(super) async fn dispatch(shared: Arc<Shared>) {
             changed = applied.changed() => if changed.is_err() { return },
         }
     }
-}
-
-fn may_send(shared: &Shared) -> bool {
-    shared.quorum.is_recent() && shared.links.subscribed_at().is_some()
 }
 
 /// Returns true if nothing that is due remains unsent.
@@ -317,14 +301,11 @@ fn publish(shared: &Shared, link: Option<usize>, device: &DeviceId, cmd: &Cmd) -
 pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
     let http = brigade_net::tls::PeerHttp::new(&shared.options.peer_dialer);
     let mut reports: (Millis, Vec<HeartbeatReport>) = (0, Vec::new());
-    let mut detector = ImpairmentDetector::default();
+    let mut detectors = Detectors::default();
     let mut refreshed_at = 0;
-    let mut unheard = Suspicion::default();
     let mut observer = Observer::default();
-    let mut turn_began = shared.since_ms;
     loop {
         task::pause(TICK).await;
-        note_waiting_work(&shared);
         if shared.node.sideline().is_some() {
             return EndOfTenure::Maintenance;
         }
@@ -350,44 +331,15 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
             subscribed_at: shared.links.subscribed_at(),
             others: merged(&reports.1, reports.0),
         };
-        // Exclude sidelined nodes. They may receive heartbeats, but they can't take charge.
-        let eligible = reports.1.iter().filter(|t| shared.node.sideline_of(t.node).is_none()).cloned();
-        let eligible: Vec<HeartbeatReport> = eligible.collect();
         report_status(&shared, &reports.1);
         judge_devices(&shared, &hearing).await;
-        let in_charge_ms = hearing.mono.saturating_sub(shared.since_ms);
-        if let Some(better) = room::successor(shared.node.space().is_low(), in_charge_ms, &eligible) {
-            return EndOfTenure::StorageLow(better);
-        }
-        if in_charge_ms >= neglect::CONFIRM_MS {
+        if hearing.mono >= shared.since_ms + neglect::CONFIRM_MS {
             check_instructions(&shared);
         }
-        let successor = choose_successor(&shared.node.kitchen(), &eligible);
-        *shared.successor.lock() = successor;
-        // A new cluster sends no lease while it listens for rivals.
-        if !shared.links.presence.is_claiming() {
-            turn_began = hearing.mono;
-        }
-        let is_in_vain = successor.is_some() && is_unheard(&shared, turn_began, hearing.mono);
-        if unheard.observe(is_in_vain, hearing.mono) >= UNHEARD_MS {
-            return EndOfTenure::Unheard;
-        }
-        let end = detector.judge(&shared.node.kitchen(), &shared.memory(), &hearing, &eligible);
-        match end {
-            Some(Impaired::NoBroker) => return EndOfTenure::NoBroker,
-            Some(Impaired::Deaf) => return EndOfTenure::Deaf,
-            None => {}
+        if let Some((trouble, successor)) = detectors.judge(&shared, &hearing, &reports.1) {
+            return EndOfTenure::GaveWay(trouble, successor);
         }
     }
-}
-
-/// Adds this tenure's stages to the node's measure of progress.
-fn note_waiting_work(shared: &Shared) {
-    let dispatched = shared.dispatched.load(Relaxed);
-    // `impairment` is quicker to judge a node without a broker, and knows whether another one would do better.
-    let is_unsent = dispatched < shared.node.applied_index() && may_send(shared) && shared.links.presence.is_claiming();
-    shared.node.note_waiting(Stage::Sent, is_unsent.then_some(dispatched));
-    shared.node.note_waiting(Stage::Confirmed, shared.status.borrow().standstill_since);
 }
 
 fn check_instructions(shared: &Shared) {
@@ -395,15 +347,6 @@ fn check_instructions(shared: &Shared) {
     let mono = boottime_ms();
     let lost_ms = neglect::measure_lost_instructions(&shared.node.kitchen(), &shared.memory(), now, mono);
     shared.recorder.lock_receipts().unconfirmed_since = lost_ms.map(|ms| mono.saturating_sub(ms));
-}
-
-/// Returns true if this node sends leases or instructions in vain, for example because a broker's access list discards them.
-fn is_unheard(shared: &Shared, turn_began: Millis, now: Millis) -> bool {
-    let is_unanswered = shared.status.borrow().control == Control::Unanswered && shared.quorum.is_recent();
-    let since = shared.status.borrow().standstill_since;
-    let receipts = shared.recorder.lock_receipts();
-    let is_answering = receipts.answered_at >= turn_began + TURN_MS && now < receipts.answered_at + HEARTBEAT_MS;
-    is_unanswered && is_answering && since.is_some_and(|at| now < at + UNHEARD_MS_MAX)
 }
 
 async fn judge_devices(shared: &Shared, hearing: &MonitorInput) {
@@ -422,7 +365,9 @@ async fn judge_devices(shared: &Shared, hearing: &MonitorInput) {
 }
 
 fn report_status(shared: &Shared, others: &[HeartbeatReport]) {
-    let low = room::nodes_low_on_disk(shared.options.node, shared.node.space().is_low(), others);
+    let mut low: Vec<NodeId> = others.iter().filter(|other| other.storage_low).map(|other| other.node).collect();
+    low.extend(shared.node.space().is_low().then_some(shared.options.node));
+    low.sort_unstable();
     let brokers: Vec<BrokerStatus> = shared
         .links
         .iter()

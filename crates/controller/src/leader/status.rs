@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use brigade_kitchen::{DeviceId, Epoch, NodeId, Rules};
+use brigade_kitchen::{DeviceId, Epoch, LongWait, NodeId, Rules};
 use brigade_net::clock::boottime_ms;
 use brigade_protocol::recall::Recall;
 
@@ -29,6 +29,8 @@ pub struct Status {
     pub control_checked_at: Option<u64>,
     /// True if a due order waits, and no pizza advances.
     pub is_cooking_stuck: bool,
+    /// A due order that has long been waiting for something of its own.
+    pub long_wait: Option<LongWait>,
     /// Connection status of each configured broker.
     pub brokers: Vec<BrokerStatus>,
     /// State of the connection to the main backend. None before the first exchange.
@@ -63,7 +65,8 @@ impl Status {
     pub(crate) fn read_evidence(&self) -> Evidence {
         let Self { control, standstill_since, is_cooking_stuck, .. } = *self;
         let is_stale = self.control_checked_at.is_some_and(|at| boottime_ms() > at + CONTROL_MS_MAX);
-        Evidence { control: if is_stale { Control::Unknown } else { control }, standstill_since, is_cooking_stuck }
+        let control = if is_stale { Control::Unknown } else { control };
+        Evidence { control, standstill_since, is_cooking_stuck, long_wait: self.long_wait.clone() }
     }
 
     /// Returns true if the value has changed.
@@ -91,6 +94,8 @@ pub struct BackendStatus {
     pub heard_ms: Option<u64>,
     /// Why the last request to the backend failed. None if it succeeded.
     pub error: Option<String>,
+    /// True if that failure shows that the backend is down or overloaded, whichever node calls it.
+    pub is_in_outage: bool,
     /// The orders that the backend's last response asked for.
     pub recall: Option<Recall>,
 }

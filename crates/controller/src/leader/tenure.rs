@@ -20,12 +20,14 @@ use brigade_kitchen::{Command, Epoch, NodeId, Reply};
 use brigade_net::clock::boottime_ms;
 use brigade_net::task::{Task, expect_wait, with_clone};
 use brigade_protocol::LeaderState;
-use brigade_replica::{ProposeError, RaftNode, Stage};
+use brigade_replica::{ProposeError, RaftNode};
 
 use super::brokers::link::{Connections, Links};
 use super::brokers::rivals::RivalWatch;
 use super::duties::{deadlines, initial_setup, rules};
 use super::fitness::promptness::{self, Promptness};
+use super::fitness::stages;
+use super::fitness::succession::Trouble;
 use super::instructions::lease::QuorumLease;
 use super::instructions::waiting_beats::WaitingBeats;
 use super::liveness::attention::Attention;
@@ -47,12 +49,8 @@ pub enum EndOfTenure {
     Requested(HandOverRequest),
     /// Another node is the leader, or is in charge.
     Replaced,
-    /// This node can't reach any broker, but another replica can.
-    NoBroker,
-    /// Another replica receives heartbeats from more devices than this node does.
-    Deaf,
-    /// This node's disk is nearly full, and the given node's disk is not.
-    StorageLow(NodeId),
+    /// Work waits on this node, and the given node may do better.
+    GaveWay(Trouble, NodeId),
     /// This node often answers heartbeats late, and the given node would do better.
     Slow(NodeId),
     /// This node is in maintenance.
@@ -63,8 +61,6 @@ pub enum EndOfTenure {
     Reconfigured,
     /// One of the tenure's tasks exited because its proposals are no longer being committed.
     Broken,
-    /// The devices' heartbeats arrive, but this node's answers don't.
-    Unheard,
     /// This node has not read the devices' messages for a while, for example because it was frozen.
     Paused,
 }
@@ -75,10 +71,7 @@ impl fmt::Display for EndOfTenure {
             Self::Stopped => "the process is shutting down",
             Self::Requested(_) => "an operator requested a handover",
             Self::Replaced => "another node is the leader",
-            Self::NoBroker => "it can't reach any broker, but another replica can",
-            Self::Deaf => "another replica hears from more devices",
-            Self::Unheard => "the devices do not receive its leases or its instructions",
-            Self::StorageLow(_) => "its disk is nearly full, and another replica's is not",
+            Self::GaveWay(trouble, _) => return trouble.fmt(f),
             Self::Slow(_) => "it answers the devices late, and another replica would do better",
             Self::Maintenance => "it is in maintenance",
             Self::Renewed => "it is reclaiming the devices with a new epoch",
@@ -122,8 +115,6 @@ pub struct Shared {
     pub(super) attention: Attention,
     /// The latest applied index for which every instruction has been published.
     pub(super) dispatched: AtomicU64,
-    /// The other node that is best connected to the devices.
-    pub(super) successor: Mutex<Option<NodeId>>,
     memory: Mutex<Memory>,
 }
 
@@ -131,6 +122,11 @@ impl Shared {
     /// Locks and returns the in-memory state of this tenure. The lock must never be held across an await.
     pub fn memory(&self) -> MutexGuard<'_, Memory> {
         self.memory.lock()
+    }
+
+    /// Returns true if this node has the quorum lease and a broker.
+    pub(super) fn may_send(&self) -> bool {
+        self.quorum.is_recent() && self.links.subscribed_at().is_some()
     }
 
     /// Proposes a command under this tenure's epoch. Returns None if the command was not confirmed. This means that the tenure is about to
@@ -194,7 +190,6 @@ impl Tenure {
             waiting_beats: Mutex::default(),
             attention: Attention::default(),
             dispatched: AtomicU64::new(0),
-            successor: Mutex::default(),
             memory: Mutex::new(memory),
         });
         shared.status.send_modify(|s| {
@@ -250,7 +245,8 @@ impl Tenure {
         // A task that blocks its thread can't be ended, and this node must not claim to be in charge meanwhile.
         shared.status.send_modify(|status| status.in_charge = false);
         tasks.shutdown().await;
-        [Stage::Sent, Stage::Confirmed].into_iter().for_each(|stage| shared.node.note_waiting(stage, None));
+        stages::STAGES.into_iter().for_each(|stage| shared.node.note_waiting(stage, None));
+        shared.node.update_diagnosis(|diagnosis| diagnosis.stuck_stage = None);
         match end {
             EndOfTenure::Broken if shared.attention.has_lapsed() => EndOfTenure::Paused,
             // Slowness also breaks a tenure. If this node took charge again at once, its audition would begin anew each time.
@@ -273,6 +269,7 @@ impl Tenure {
             s.leases_answered += shared.leases.swap(0, Relaxed);
             s.payloads_refused += shared.refused.swap(0, Relaxed);
             s.storage_low.clear();
+            s.backend.iter_mut().for_each(|backend| backend.is_in_outage = false);
             s.brokers.iter_mut().for_each(|b| b.connected = false);
         });
         shared.recorder.lock_receipts().unconfirmed_since = None;
@@ -280,8 +277,12 @@ impl Tenure {
         let (to, answer) = match end {
             EndOfTenure::Requested(request) => (request.to, Some(request.answer)),
             EndOfTenure::Stopped | EndOfTenure::Maintenance => (None, None),
-            EndOfTenure::NoBroker | EndOfTenure::Deaf | EndOfTenure::Unheard => (*shared.successor.lock(), None),
-            EndOfTenure::StorageLow(to) | EndOfTenure::Slow(to) => (Some(to), None),
+            // No work has stood still yet, and the disk stays listed as long as it is full.
+            EndOfTenure::GaveWay(Trouble::LowDisk, to) | EndOfTenure::Slow(to) => (Some(to), None),
+            EndOfTenure::GaveWay(trouble, to) => {
+                shared.node.note_failure(trouble.stage());
+                (Some(to), None)
+            }
             EndOfTenure::Replaced
             | EndOfTenure::Renewed
             | EndOfTenure::Reconfigured

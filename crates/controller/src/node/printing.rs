@@ -1,4 +1,5 @@
-//! Prints the waiting labels while this node is in charge. The queue is replicated, so the next leader continues it.
+//! Prints the waiting labels while this node is in charge. The queue is replicated, so the next leader continues it. While the
+//! leader gets no answer from the printer, the other nodes ask it too, to find out whose fault that is.
 
 use std::time::Duration;
 
@@ -9,7 +10,7 @@ use tracing::{debug, info, warn};
 use brigade_kitchen::orders::changes::UNDO_MS;
 use brigade_kitchen::orders::printing::{PrintStep, PrinterFault, WaitingLabel};
 use brigade_kitchen::{ArchivedOrder, Command, Epoch, Kitchen, Order, Pizza, PizzaState, Reply};
-use brigade_replica::RaftNode;
+use brigade_replica::{RaftNode, Sideline};
 
 use crate::archive::read_closed_order;
 use crate::label::{Label, PRINT_TIME, Printer, Status, Stock, build_label};
@@ -18,6 +19,8 @@ use crate::site::SiteConfig;
 const POLL: Duration = Duration::from_millis(100);
 /// Interval at which an idle printer is asked for its state.
 const CHECK_EVERY: Duration = Duration::from_secs(5);
+/// Interval at which the other nodes ask it.
+const SECOND_OPINION_EVERY: Duration = Duration::from_secs(2);
 const STATUS_POLL: Duration = Duration::from_millis(200);
 /// A label that the printer does not confirm gets one copy. More would block the queue, and could end up on other boxes.
 const TRIES_MAX: u32 = 2;
@@ -42,8 +45,13 @@ pub(super) async fn run(node: RaftNode, site: SiteConfig) {
             let first = kitchen.print_queue().filter(|_| is_own)?.labels.front().cloned();
             Some((kitchen.epoch(), kitchen.settings().label_printer.clone(), first))
         });
+        let found = found.filter(|_| node.is_leading());
+        if found.is_none() && Instant::now() >= check_at {
+            give_second_opinion(&node).await;
+            check_at = Instant::now() + SECOND_OPINION_EVERY;
+        }
         let is_due = |(.., first): &(_, _, Option<_>)| first.is_some() || Instant::now() >= check_at;
-        let Some((epoch, address, first)) = found.filter(|_| node.is_leading()).filter(is_due) else { continue };
+        let Some((epoch, address, first)) = found.filter(is_due) else { continue };
         let job = Job { node: &node, site: &site, epoch, address };
         check_at = Instant::now() + CHECK_EVERY;
         if let Err(error) = job.serve(first).await {
@@ -51,6 +59,24 @@ pub(super) async fn run(node: RaftNode, site: SiteConfig) {
             sleep(RETRY_AFTER).await;
         }
     }
+}
+
+/// Asks the printer while the leader gets no answer, or until this node's own link works again.
+async fn give_second_opinion(node: &RaftNode) {
+    let has_failed = node.read_diagnosis().reaches_printer == Some(false);
+    let address = node.with_kitchen(|kitchen| {
+        let is_doubted = kitchen.print_queue()?.fault.is_some_and(is_unanswered) || has_failed;
+        is_doubted.then(|| kitchen.settings().label_printer.clone())
+    });
+    let reaches_printer = match address.filter(|_| node.sideline() != Some(Sideline::Witness)) {
+        Some(address) => Some(!Printer::new(&address, true).check().await.is_err_and(is_unanswered)),
+        None => None,
+    };
+    node.update_diagnosis(|diagnosis| diagnosis.reaches_printer = reaches_printer);
+}
+
+fn is_unanswered(fault: PrinterFault) -> bool {
+    matches!(fault, PrinterFault::Unreachable | PrinterFault::Silent)
 }
 
 impl Job<'_> {
@@ -70,7 +96,7 @@ impl Job<'_> {
             },
             None => String::new(),
         };
-        let mut printer = Printer::new(&self.address);
+        let mut printer = Printer::new(&self.address, self.node.read_diagnosis().reaches_printer == Some(false));
         self.await_room(&mut printer, waiting.is_some()).await?;
         let Some(waiting) = waiting else { return Ok(()) };
         self.judge_failure(printer.connect().await).await?;
@@ -146,6 +172,8 @@ impl Job<'_> {
 
     /// Records a failure as the printer's state, and passes the result on.
     async fn judge_failure<T>(&self, result: Result<T, PrinterFault>) -> Result<T> {
+        let is_reached = !result.as_ref().is_err_and(|fault| is_unanswered(*fault));
+        self.node.update_diagnosis(|diagnosis| diagnosis.reaches_printer = Some(is_reached));
         if let Err(fault) = result {
             self.record_fault(Some(fault)).await?;
         }

@@ -33,6 +33,11 @@ impl Supervisor {
         }
     }
 
+    /// Returns the token that is cancelled when the servers and services must end.
+    pub(crate) fn watch_services(&self) -> CancellationToken {
+        self.stop_services.clone()
+    }
+
     /// Starts a server that the node can't do without. It must end when the token that it receives is cancelled, and no sooner.
     pub(crate) fn spawn_server<F>(&mut self, name: &'static str, serve: impl FnOnce(CancellationToken) -> F)
     where

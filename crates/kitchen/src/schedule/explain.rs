@@ -5,6 +5,7 @@ use crate::devices::paths::Gap;
 use crate::ids::{DeviceId, Millis};
 use crate::orders::order::Waiting;
 use crate::orders::pizza::{Pizza, PizzaState, Place};
+use crate::orders::standstill::Hindrance;
 use crate::{Action, Attempt, AttemptState, Device, Kitchen, PizzaId, backend, devices, menu, status};
 
 use super::access::{self, Side};
@@ -313,12 +314,20 @@ fn lacks_oven(kitchen: &Kitchen, pizza: &Pizza) -> bool {
     kitchen.devices.values().any(|device| device.facts.can(Action::Bake)) && !prep::has_oven_for(kitchen, pizza)
 }
 
-/// Returns true if the pizza waits for something of its own: a person, the backend, an ingredient or a suitable oven. Other pizzas can pass it.
-pub(crate) fn is_set_aside(kitchen: &Kitchen, pizza: &Pizza) -> bool {
+/// Returns what a pizza waits for, if that is something of its own, so that other pizzas can pass it.
+pub(crate) fn find_hindrance(kitchen: &Kitchen, pizza: &Pizza) -> Option<Hindrance> {
     let is_queued = pizza.state == PizzaState::Queued;
-    pizza.gate.as_ref().is_some_and(|gate| gate.incident.is_some())
-        || (is_queued && (why_not_begun(kitchen, pizza).is_some() || !menu::has_ingredients(kitchen, pizza)))
-        || ((is_queued || pizza.state == PizzaState::Prepped) && lacks_oven(kitchen, pizza))
+    if pizza.gate.as_ref().is_some_and(|gate| gate.incident.is_some()) {
+        Some(Hindrance::Person)
+    } else if is_queued && !menu::has_ingredients(kitchen, pizza) {
+        Some(Hindrance::Ingredient)
+    } else if (is_queued || pizza.state == PizzaState::Prepped) && lacks_oven(kitchen, pizza) {
+        Some(Hindrance::Oven)
+    } else if is_queued && !backend::lease_allows(kitchen, pizza) {
+        Some(Hindrance::Backend)
+    } else {
+        None
+    }
 }
 
 /// Explains why a pizza can't be started yet. Returns None unless its order is scheduled for later, or is waiting for a person or the

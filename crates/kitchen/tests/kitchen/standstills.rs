@@ -2,7 +2,7 @@
 
 use brigade_kitchen::dish::TemperatureRange;
 use brigade_kitchen::recipe::Gate;
-use brigade_kitchen::{Command, Directive, Millis, PizzaState, Recipe, StandstillWatch};
+use brigade_kitchen::{Command, Directive, Hindrance, Millis, PizzaState, Recipe, StandstillWatch};
 
 use crate::line::{Line, quick};
 
@@ -76,4 +76,41 @@ fn hold_raises_no_alarm_while_it_lasts_or_afterwards() {
         line.direct(device, Directive::Resume);
         assert_eq!(watch(&mut line, 100, cook), None, "{device}");
     }
+}
+
+/// Lets a minute pass, and returns what the oldest hindered order waits for. No alarm may be raised meanwhile.
+fn explain_minute(line: &mut Line, watch: &mut StandstillWatch) -> Option<(String, Hindrance)> {
+    let mut wait = None;
+    for _ in 0..60 {
+        cook(line);
+        assert_eq!(watch.observe(line.kitchen(), line.now), None);
+        wait = watch.find_long_wait(line.kitchen(), line.now);
+    }
+    wait.map(|wait| (wait.order.to_string(), wait.hindrance))
+}
+
+#[test]
+fn order_that_backend_does_not_acknowledge_is_explained_within_a_minute() {
+    let mut line = Line::new(1, 1, 1, 0);
+    let mut watch = StandstillWatch::default();
+    line.backend_answers = false;
+    for number in 1..=9 {
+        line.assign(&format!("o{number}"), &["plain"], 1);
+    }
+    // The assignment lease ends after five of these minutes.
+    for _ in 0..7 {
+        assert_eq!(explain_minute(&mut line, &mut watch), Some(("o1".to_owned(), Hindrance::Backend)));
+    }
+    line.backend_answers = true;
+    assert_eq!(explain_minute(&mut line, &mut watch), None);
+}
+
+#[test]
+fn order_in_held_device_is_explained_within_a_minute() {
+    let mut line = Line::new(2, 1, 1, 0);
+    let mut watch = StandstillWatch::default();
+    line.order("o1", &["plain"]);
+    line.until_state(PizzaState::Baking);
+    line.direct("oven1", Directive::Hold);
+    assert_eq!(explain_minute(&mut line, &mut watch), Some(("o1".to_owned(), Hindrance::Hold)));
 }

@@ -59,6 +59,12 @@ impl PeerHttp {
         Ok(response.map(Body::wrap).into())
     }
 
+    /// Returns true if an error of `send` proves that the server has received nothing.
+    pub fn is_unsent(error: &io::Error) -> bool {
+        let cause = error.get_ref().and_then(|cause| cause.downcast_ref::<hyper_util::client::legacy::Error>());
+        cause.is_some_and(|cause| cause.is_connect())
+    }
+
     /// Puts a connection to a server into the pool, in the background. A connection takes three round trips to open, so a distant server
     /// can never be reached by requests with a short timeout alone.
     pub fn prepare_connection(&self, url: String) {

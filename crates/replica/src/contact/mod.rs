@@ -7,6 +7,8 @@
 mod agreed_time;
 mod audition;
 mod book;
+mod diagnosis;
+mod links;
 mod moves;
 mod mutes;
 mod outages;
@@ -34,6 +36,8 @@ use super::types::{LogId, Peer, StoredMembership};
 
 pub use agreed_time::PeerClocks;
 use book::AddressBook;
+use diagnosis::Diagnoses;
+pub use diagnosis::Diagnosis;
 use outages::Outages;
 pub use removal::{REMOVED, is_removed};
 use round_trips::RoundTrips;
@@ -64,6 +68,9 @@ pub(crate) struct Greeting {
     is_slow: bool,
     /// The sender's findings about work that stands still.
     stalls: Vec<Stall>,
+    diagnosis: Option<Diagnosis>,
+    /// Makes a probe larger than one packet. The response repeats it.
+    padding: String,
 }
 
 /// The result of a replica's latest round of greetings.
@@ -86,6 +93,8 @@ pub(crate) struct Contacts {
     member_at: Mutex<Option<u64>>,
     slowness: Mutex<audition::Slowness>,
     round_trips: Mutex<RoundTrips>,
+    diagnoses: Mutex<Diagnoses>,
+    unreached: Mutex<links::Unreached>,
     /// When each member failed to take over, if it has not called since.
     mutes: Mutex<BTreeMap<NodeId, tokio::time::Instant>>,
 }
@@ -102,7 +111,8 @@ pub(super) fn watch(inner: &Arc<Inner>) {
     *node.contacts().clock.lock() = WallClock::start(node.kitchen().wall(), wall_ms(), boottime_ms());
     node.check_marker();
     let inner = Arc::downgrade(inner);
-    Task::restartable("greetings", move || follow(inner.clone())).spawn();
+    Task::restartable("greetings", task::with_clone(inner.clone(), follow)).spawn();
+    Task::restartable("link-probes", task::with_clone(inner, links::follow)).spawn();
 }
 
 /// Runs rounds of greetings until the replica stops.
@@ -170,14 +180,16 @@ impl RaftNode {
         stretch::exceeds_limit(self.contacts().round_trips.lock().to_majority, self.options())
     }
 
-    pub(crate) fn answer_greeting(&self, from: NodeId, greeting: Greeting) -> Greeting {
+    pub(crate) fn answer_greeting(&self, from: NodeId, mut greeting: Greeting) -> Greeting {
+        let padding = std::mem::take(&mut greeting.padding);
         if from != self.node_id() && self.is_member(from) {
+            self.contacts().diagnoses.lock().record(from, greeting.diagnosis.take());
             self.contacts().mutes.lock().remove(&from);
             self.disks().add_used_ids(&greeting.used_ids);
             self.contacts().peer_clocks.lock().record(from, greeting.wall_ms, boottime_ms());
             self.contacts().book.lock().requests.insert(from, greeting);
         }
-        self.write_greeting()
+        Greeting { padding, ..self.write_greeting() }
     }
 
     /// Greets a member at one address.
@@ -204,6 +216,7 @@ impl RaftNode {
         let (configured, used_ids) = (self.find_configured(self.node_id()), self.disks().list_used_ids());
         let is_slow = self.contacts().slowness.lock().is_announced(self.node_id());
         let stalls = self.list_findings();
+        let diagnosis = Some(self.read_diagnosis());
         let (roll, book) = (self.read_roll(), self.contacts().book.lock());
         Greeting {
             configured,
@@ -214,6 +227,8 @@ impl RaftNode {
             roll,
             is_slow,
             stalls,
+            diagnosis,
+            padding: String::new(),
         }
     }
 
@@ -273,6 +288,7 @@ impl RaftNode {
         self.contacts().peer_clocks.lock().record(node, response.wall_ms, boottime_ms());
         self.disks().add_used_ids(&response.used_ids);
         self.contacts().slowness.lock().record(node, response.is_slow);
+        self.contacts().diagnoses.lock().record(node, response.diagnosis.clone());
         self.progress().record_findings(node, response.stalls.clone());
         response.roll.iter().for_each(|roll| self.check_roll(roll));
         self.contacts().book.lock().set_route(node, at, response)

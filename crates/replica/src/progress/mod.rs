@@ -27,9 +27,11 @@ const DEFAULT_ELECTION_MAX: Duration = Duration::from_millis(300);
 const NEWS: Duration = Duration::from_secs(60);
 
 /// The next state of the waiting work.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr, strum::VariantArray)]
+#[strum(serialize_all = "lowercase")]
 pub enum Stage {
+    /// The leader has it from the node at which it arrived.
+    Received,
     /// Raft has taken it from its queue.
     Proposed,
     /// It is synced to the node's disk.
@@ -38,22 +40,27 @@ pub enum Stage {
     Committed,
     /// It has changed the node's kitchen.
     Applied,
+    /// The backend has allowed its order to start.
+    Acknowledged,
     /// The instructions that follow from it are published.
     Sent,
-    /// The devices have confirmed leases and instructions. The brokers may be at fault, so waiting here marks no node as down.
+    /// The devices have confirmed leases and instructions.
     Confirmed,
+    /// The printer has taken its label.
+    Printed,
 }
 
 impl Stage {
     /// Returns the name used in messages and metrics.
     pub fn as_str(self) -> &'static str {
+        self.into()
+    }
+
+    /// Returns true if only the node itself can keep work waiting here. At any other stage, waiting marks no node as down.
+    fn is_internal(self) -> bool {
         match self {
-            Self::Proposed => "proposed",
-            Self::Stored => "stored",
-            Self::Committed => "committed",
-            Self::Applied => "applied",
-            Self::Sent => "sent",
-            Self::Confirmed => "confirmed",
+            Self::Proposed | Self::Stored | Self::Committed | Self::Applied | Self::Sent => true,
+            Self::Received | Self::Acknowledged | Self::Confirmed | Self::Printed => false,
         }
     }
 }
@@ -125,6 +132,11 @@ impl Progress {
         state.waits = waiting.into_iter().map(age).collect();
     }
 
+    /// Makes this replica report for a while that it has given way at this place.
+    pub(crate) fn note_giving_way(&self, place: String) {
+        self.0.lock().gave_way = Some((Instant::now(), place));
+    }
+
     /// Replaces another replica's findings.
     pub(crate) fn record_findings(&self, from: NodeId, stalls: Vec<Stall>) {
         self.0.lock().heard.insert(from, stalls);
@@ -175,8 +187,7 @@ impl RaftNode {
         let voters = self.with_metrics(|metrics| metrics.membership_config.voter_ids().count());
         let mut state = self.progress().0.lock();
         let is_excused = state.excuse_commits(own, voters);
-        let stalled =
-            state.waits.iter().filter(|((_, stage), wait)| *stage != Stage::Confirmed && wait.length >= limit);
+        let stalled = state.waits.iter().filter(|((_, stage), wait)| stage.is_internal() && wait.length >= limit);
         let mut stalled: Vec<_> = stalled.map(|((node, stage), _)| (*node, *stage)).collect();
         stalled.retain(|stall| !(is_excused && *stall == (own, Stage::Committed)));
         stalled.extend(is_too_slow.then_some((own, Stage::Committed)));

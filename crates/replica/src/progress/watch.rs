@@ -108,7 +108,7 @@ impl RaftNode {
         let Some(successor) = self.eligible_successors().into_iter().max_by_key(rank) else { return };
         tracing::warn!("Node {} gives way to node {successor}: its work stands still at \"{place}\"", self.node_id());
         elections.abdicate(Instant::now());
-        self.progress().0.lock().gave_way = Some((Instant::now(), place));
+        self.progress().note_giving_way(place);
         let raft = self.raft().clone();
         // The transfer only saves the election timeout. It must not hold up this task, because Raft's queue may be the fault.
         task::spawn_brief(async move { raft.trigger().transfer_leader(successor).await });

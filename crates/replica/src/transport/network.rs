@@ -139,14 +139,15 @@ impl Network {
         tokio::time::timeout(limit, answered).await.is_ok_and(|body| body.is_some())
     }
 
-    /// Asks the leader for the read index. This node must apply the log up to that index before serving a read.
+    /// Asks for the read index at one of the two paths for it. This node must apply the log up to that index before serving a read.
     pub(crate) async fn read_index(
         &self,
         target: NodeId,
         peer: &Peer,
+        path: &str,
         limit: Duration,
     ) -> Result<u64, PeerRequestError> {
-        self.to(target, peer, &self.heartbeats).call(wire::READ_INDEX, &(), limit).await
+        self.to(target, peer, &self.heartbeats).call(path, &(), limit).await
     }
 
     /// Asks a follower whether it is in prompt contact with a majority.

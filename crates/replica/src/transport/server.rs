@@ -39,6 +39,7 @@ pub fn router(node: RaftNode, stop: CancellationToken) -> Router {
         .route(wire::PRE_VOTE, post(pre_vote))
         .route(wire::TRANSFER, post(transfer))
         .route(wire::READ_INDEX, post(read_index))
+        .route(wire::RELAYED_READ_INDEX, post(relay_read_index))
         .route(wire::STANDING, post(standing))
         .route(wire::TICKETED_MAINTENANCE, post(ticketed_maintenance))
         .route(wire::CLAIM, post(claim))
@@ -203,6 +204,11 @@ async fn transfer(State(node): State<RaftNode>, headers: HeaderMap, bytes: Bytes
 
 async fn read_index(State(node): State<RaftNode>) -> Result<Vec<u8>, Refused> {
     let index = node.read_index().await.map_err(|_| Refused::NoReadIndex)?;
+    Ok(codec::encode(&index))
+}
+
+async fn relay_read_index(State(node): State<RaftNode>) -> Result<Vec<u8>, Refused> {
+    let index = node.find_read_index(None).await.map_err(|_| Refused::NoReadIndex)?;
     Ok(codec::encode(&index))
 }
 

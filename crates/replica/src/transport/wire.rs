@@ -11,6 +11,8 @@ pub(crate) const PRE_VOTE: &str = "/raft/pre-vote";
 pub(crate) const TRANSFER: &str = "/raft/transfer";
 pub(crate) const SNAPSHOT: &str = "/raft/snapshot";
 pub(crate) const READ_INDEX: &str = "/raft/read-index";
+/// Asks a follower to fetch the read index from its leader.
+pub(crate) const RELAYED_READ_INDEX: &str = "/raft/relayed-read-index";
 /// Asks a node for a new ticket, and whether it may take charge.
 pub(crate) const STANDING: &str = "/raft/standing";
 /// Changes the maintenance mode, unless the ticket is void.

@@ -101,6 +101,7 @@ fn build_api(node: &RaftNode) -> Router {
         leader: watch::channel(Default::default()).1,
         cluster: ClusterInfo { kitchen: "counted".to_owned(), site: Default::default(), version: String::new() },
         dialer: Dialer::plain(),
+        peer_dialer: Dialer::plain(),
         access: access::Options::open(),
         polled: None,
         webhooks: Default::default(),

@@ -15,7 +15,7 @@ use brigade_net::clock::wall_ms;
 
 use super::Caller;
 use crate::http::state::Api;
-use crate::http::state::peers::url_at;
+use crate::http::state::peers::Call;
 
 /// The hour in which each token was last used, as recorded by this replica. Includes updates that are still in flight. Revoked tokens are
 /// removed, so the map stays small.
@@ -65,8 +65,9 @@ impl Api {
             let recorded = self.node().propose(Command::NoteTokenUse { token: token.clone(), hour }, None).await;
             return recorded.is_ok_and(|recorded| !matches!(recorded.reply, Reply::Refused(_)));
         }
-        let Some((leader, authorization)) = self.node().leader().zip(authorization) else { return false };
-        let request = self.0.client.get(url_at(self, &leader, "/v1/access"));
-        request.header(AUTHORIZATION, authorization).send().await.is_ok_and(|response| response.status().is_success())
+        let leader = self.node().leader().and_then(|leader| self.node().peers().remove_entry(&leader.node));
+        let Some(((node, at), authorization)) = leader.zip(authorization) else { return false };
+        let call = Call::get("/v1/access", HeaderMap::from_iter([(AUTHORIZATION, authorization)]));
+        self.call_member((node, &at), call).await.is_ok_and(|response| response.status().is_success())
     }
 }

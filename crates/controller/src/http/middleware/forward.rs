@@ -1,5 +1,5 @@
-//! Forwards writes to the leader, so that clients can send them to any replica. A replica that is cut off from the leader relays them through
-//! one that is not.
+//! Forwards writes to the leader, so that clients can send them to any replica. A replica that can't call the leader relays them through
+//! one that can.
 //!
 //! The body is read once, with a size limit, so that the request can be retried during an election. A request is retried only if it is known not to
 //! have been applied, or can't take effect twice (see `failover`). Otherwise, its outcome is unknown, and the client must retry the request
@@ -19,11 +19,13 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, timeout};
 
 use brigade_kitchen::NodeId;
+use brigade_replica::Peer;
 
 use super::failover::{Repeatable, wait_until_hopeless};
 use crate::http::answer::{LEADER_WAIT, RETRY_PAUSE};
 use crate::http::paths;
 use crate::http::problems::{Kind, NOT_APPLIED_HEADER, Problem};
+use crate::http::state::peers::{Call, CallError};
 use crate::http::state::{Api, LARGE_BODIES_MAX};
 
 /// Maximum size of a request body, in bytes.
@@ -112,7 +114,7 @@ async fn send_to_leader(api: &Api, parts: &Parts, body: &Bytes, next: &Next) -> 
 /// Tries to handle the request once. `Kind::NoLeader` means that nothing was written, so the request is safe to retry.
 async fn try_once(api: &Api, parts: &Parts, body: &Bytes, next: Next) -> Result<Response, Problem> {
     if let Some((node, relay)) = api.find_relay().await.filter(|_| !is_passed_on(&parts.headers)) {
-        return Box::pin(forward(api, (node, &relay.api), RELAYED_HEADER, parts, body)).await;
+        return Box::pin(forward(api, (node, &relay), RELAYED_HEADER, parts, body)).await;
     }
     if api.node().is_leading() {
         let request = Request::from_parts(parts.clone(), Body::from(body.clone()));
@@ -125,12 +127,12 @@ async fn try_once(api: &Api, parts: &Parts, body: &Bytes, next: Next) -> Result<
 }
 
 async fn forward_to_leader(api: &Api, parts: &Parts, body: &Bytes) -> Result<Response, Problem> {
-    let others = api.node().leader().filter(|leader| leader.node != api.node().node_id());
-    match others {
-        Some(leader) if !parts.headers.contains_key(FORWARDED_HEADER) => tokio::select! {
+    let leader = api.node().leader().map(|leader| leader.node).filter(|leader| *leader != api.node().node_id());
+    match leader.and_then(|leader| api.node().peers().remove_entry(&leader)) {
+        Some((leader, at)) if !parts.headers.contains_key(FORWARDED_HEADER) => tokio::select! {
             biased;
-            result = forward(api, (leader.node, &leader.api), FORWARDED_HEADER, parts, body) => result,
-            () = wait_until_hopeless(api, leader.node, Repeatable::classify(parts)) => Err(Problem::outcome_unknown()),
+            result = forward(api, (leader, &at), FORWARDED_HEADER, parts, body) => result,
+            () = wait_until_hopeless(api, leader, Repeatable::classify(parts)) => Err(Problem::outcome_unknown()),
         },
         _ => Err(Problem::no_leader()),
     }
@@ -139,12 +141,12 @@ async fn forward_to_leader(api: &Api, parts: &Parts, body: &Bytes) -> Result<Res
 /// Sends the request to the API of another replica, and names this replica in the header `mark`.
 async fn forward(
     api: &Api,
-    (node, address): (NodeId, &str),
+    (node, at): (NodeId, &Peer),
     mark: HeaderName,
     parts: &Parts,
     body: &Bytes,
 ) -> Result<Response, Problem> {
-    let path = parts.uri.path_and_query().map_or("/", |p| p.as_str());
+    let target = parts.uri.path_and_query().map_or("/", |p| p.as_str());
     let mut headers: HeaderMap = parts.headers.clone();
     for hop in ["host", "connection", "content-length", "transfer-encoding", "expect", "keep-alive", "upgrade", "te"] {
         headers.remove(hop);
@@ -152,21 +154,20 @@ async fn forward(
     // This replica has already checked the `Origin` header. Remove it, because the leader might not recognize the origin.
     headers.remove("origin");
     headers.insert(mark, HeaderValue::from(api.node().node_id()));
-    let request = api.0.client.request(parts.method.clone(), format!("{}{path}", api.sources().dialer.url(address)));
-    match request.headers(headers).body(body.clone()).send().await {
+    match api.call_member((node, at), Call { method: parts.method.clone(), target, headers, body: body.clone() }).await
+    {
         Ok(response) if response.headers().contains_key(NOT_APPLIED_HEADER) => Err(Problem::no_leader()),
-        Ok(response) => relay_response(response).await,
-        Err(error) if error.is_connect() || error.is_builder() => Err(Problem::no_leader()),
-        Err(error) => {
+        Ok(response) => Ok(relay_response(response)),
+        Err(CallError::Unsent) => Err(Problem::no_leader()),
+        Err(CallError::Unanswered(error)) => {
             tracing::debug!(node, %error, "Node {node} did not respond to a forwarded request: {error}");
             Err(Problem::outcome_unknown())
         }
     }
 }
 
-async fn relay_response(answer: reqwest::Response) -> Result<Response, Problem> {
-    let (status, headers) = (answer.status(), answer.headers().clone());
-    let body = answer.bytes().await.map_err(|_| Problem::outcome_unknown())?;
+fn relay_response(answer: Response<Bytes>) -> Response {
+    let (axum::http::response::Parts { status, headers, .. }, body) = answer.into_parts();
     let mut response = (status, body).into_response();
     let ours = |name: &HeaderName| name.as_str().starts_with("brigade-");
     let passed = |name: &HeaderName| {
@@ -176,7 +177,7 @@ async fn relay_response(answer: reqwest::Response) -> Result<Response, Problem> 
     response.headers_mut().extend(
         headers.into_iter().filter_map(|(name, value)| name.map(|n| (n, value))).filter(|(name, _)| passed(name)),
     );
-    Ok(response)
+    response
 }
 
 /// Reads the body. For a large body, also returns a permit, which must be held as long as the body is in memory.

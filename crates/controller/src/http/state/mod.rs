@@ -42,8 +42,10 @@ pub struct Sources {
     /// Status of the leader task, including its epoch, broker connections and counters.
     pub leader: watch::Receiver<leader::Status>,
     pub cluster: ClusterInfo,
-    /// The dialer used to connect to the APIs of other replicas.
+    /// The dialer for the other replicas' API ports.
     pub dialer: Dialer,
+    /// The dialer for their peer ports.
+    pub peer_dialer: Dialer,
     /// Authentication mode and rate limits.
     pub access: access::Options,
     /// Limits on what the backend may change in poll mode. None if the kitchen is not in poll mode, in which case the backend's polling
@@ -75,8 +77,8 @@ pub(super) struct Inner {
     pub problems: parking_lot::Mutex<brigade_web::webhook::Problems>,
     /// The conclusion from the other replicas' answers, while this one has no leader.
     pub elsewhere: parking_lot::Mutex<crate::headline::contact::Elsewhere>,
-    /// HTTP client for requests to the leader.
-    pub client: reqwest::Client,
+    /// HTTP client for requests to the other replicas.
+    pub client: peers::Client,
     /// Rate limits for callers.
     pub gate: access::Gate,
     /// The time at which each token was last used, rounded down to the hour, as recorded by this replica.
@@ -118,7 +120,7 @@ impl Api {
         (config, upkeep): (Option<Arc<Config>>, Option<Arc<Upkeep>>),
     ) -> Self {
         let api = Self(Arc::new(Inner {
-            client: peers::client(&sources.dialer, sources.node.options().election_max_ms),
+            client: peers::Client::new(&sources.peer_dialer, &sources.dialer),
             gate: access::Gate::new(sources.access.requests_per_s, sources.access.failures_per_min),
             sources,
             config,

@@ -4,15 +4,15 @@
 use std::sync::Weak;
 use std::time::Duration;
 
-use axum::http::HeaderName;
+use axum::http::{HeaderMap, HeaderName};
 use futures::future::join_all;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use brigade_kitchen::NodeId;
 use brigade_replica::{Peer, Sideline};
 
 use super::observation::cut_off;
-use super::peers::host_of;
+use super::peers::{Call, host_of};
 use super::{Api, Inner};
 use crate::headline::contact::{Answer, Elsewhere};
 
@@ -50,8 +50,8 @@ async fn ask_all(api: &Api) -> Elsewhere {
 }
 
 async fn ask(api: &Api, node: NodeId, peer: Peer) -> Option<Answer> {
-    let url = format!("{}/readyz", api.sources().dialer.url(&peer.api));
-    let response = api.0.client.get(url).timeout(ASK_TIMEOUT).send().await.ok()?;
+    let calling = api.call_member((node, &peer), Call::get("/readyz", HeaderMap::new()));
+    let response = timeout(ASK_TIMEOUT, calling).await.ok()?.ok()?;
     let has_contact = response.status().is_success();
     (has_contact || response.headers().contains_key(CUT_OFF_HEADER)).then(|| Answer {
         node,
@@ -71,7 +71,7 @@ impl Api {
     /// Returns a replica that can pass a request on to the leader, if this replica can't.
     pub(in crate::http) async fn find_relay(&self) -> Option<(NodeId, Peer)> {
         let (Elsewhere::Controlled { node, .. } | Elsewhere::Standstill { node }) = self.find_elsewhere() else {
-            return None;
+            return self.node().find_detour();
         };
         Box::pin(cut_off(self)).await?;
         self.node().peers().remove_entry(&node)

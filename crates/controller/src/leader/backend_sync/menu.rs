@@ -4,26 +4,28 @@
 use std::time::Duration;
 
 use tokio::time::sleep;
-use tracing::{debug, warn};
+use tracing::warn;
 
 use brigade_api::menu::MenuDocumentBody;
 use brigade_kitchen::Kitchen;
 use brigade_menu::{collect_menu, describe_menu};
 use brigade_web::menu::convert;
 
-use super::exchange::{BackendClient, Error};
+use super::client::BackendClient;
+use super::exchange::Error;
 use super::recall;
 use crate::leader::tenure::Shared;
 
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 /// Pause after the backend has not responded.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
-/// Pause after a refusal. A backend before release 0.4.0 lacks the route.
+/// Pause after a refusal.
 const ASK_AGAIN_AFTER: Duration = Duration::from_secs(600);
 
 /// Sends the menu at the start, after each change, and after the backend has lost data.
 pub(super) async fn send_menus(shared: &Shared, client: &BackendClient) {
     let (mut sent, mut last_recall) = (None, None);
+    let mut has_failed = false;
     loop {
         sleep(CHECK_EVERY).await;
         let recall = recall::find_pending(&shared.status.borrow());
@@ -34,13 +36,18 @@ pub(super) async fn send_menus(shared: &Shared, client: &BackendClient) {
             continue;
         }
         match send_menu(shared, client).await {
-            Ok(revision) => sent = Some(revision),
+            Ok(revision) => {
+                sent = Some(revision);
+                has_failed = false;
+            }
             Err(error) if error.is_rejection() => {
                 warn!(%error, "The backend did not take the menu, so head office can't see its times and limits: {error}");
                 sleep(ASK_AGAIN_AFTER).await;
             }
             Err(error) => {
-                debug!(%error, "Could not send the menu to the backend: {error}");
+                if !std::mem::replace(&mut has_failed, true) {
+                    warn!(%error, "Could not send the menu to the backend, and will keep trying: {error}");
+                }
                 sleep(RETRY_AFTER).await;
             }
         }

@@ -10,15 +10,18 @@
 
 pub mod answer;
 mod changes;
+mod client;
 mod configuration;
 pub(crate) mod contact;
 mod exchange;
+mod failures;
 mod guests;
 mod logs;
 mod menu;
 pub(crate) mod overview;
 mod quotes;
 pub mod recall;
+pub(crate) mod relay;
 mod reports;
 pub mod request;
 #[cfg(test)]
@@ -29,16 +32,17 @@ use std::time::Duration;
 
 use rand::RngExt;
 use tokio::time::{Instant, sleep, timeout_at};
-use tracing::{info, warn};
+use tracing::warn;
 
 use brigade_kitchen::{AuditContext, Millis, Role};
+use brigade_net::clock::boottime_ms;
 use brigade_net::tls::Dialer;
 use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
 
-use super::status::{BackendProblem, BackendStatus};
 use super::tenure::Shared;
 
-use exchange::BackendClient;
+use client::BackendClient;
+use failures::{Failures, Loop};
 use logs::Logs;
 use reports::Reports;
 use request::RequestContent;
@@ -82,17 +86,18 @@ const PAUSE_MAX: Duration = Duration::from_secs(15);
 
 /// Runs the loops until this future is dropped.
 pub(super) async fn run(shared: Arc<Shared>) {
-    let Some(options) = shared.options.backend.clone().filter(|o| !o.urls.is_empty()) else {
+    let client = BackendClient::new(shared.node.clone(), shared.options.clone());
+    let Some((client, options)) = client.zip(shared.options.backend.as_ref()) else {
         return std::future::pending().await;
     };
-    let client = BackendClient::new(&options, shared.options.kitchen.as_str());
+    let failures = Failures::default();
     // Contact the backend only while this cluster claims control of the devices. A second cluster that is started from a copy of the
     // configuration has the same backend token, but must not receive this kitchen's orders.
     loop {
         shared.links.presence.wait_for_claiming(true).await;
         tokio::select! {
-            () = pull(&shared, &client, options.wait_ms) => {}
-            () = push(&shared, &client) => {}
+            () = pull(&shared, &client, &failures, options.wait_ms) => {}
+            () = push(&shared, &client, &failures) => {}
             () = menu::send_menus(&shared, &client) => {}
             () = shared.links.presence.wait_for_claiming(false) => {}
         }
@@ -100,13 +105,23 @@ pub(super) async fn run(shared: Arc<Shared>) {
 }
 
 /// Long-polls the backend for orders, waiting up to `wait_ms` milliseconds per request.
-async fn pull(shared: &Arc<Shared>, client: &BackendClient, wait_ms: Millis) {
+async fn pull(shared: &Arc<Shared>, client: &BackendClient, failures: &Failures, wait_ms: Millis) {
     let mut pause = Pause::default();
     loop {
         wait_for_majority(shared).await;
+        // Without its news, the backend would keep assigning orders that this kitchen can't start. Silence makes it choose another.
+        while failures.is_mute(boottime_ms()) {
+            sleep(Duration::from_millis(RETRY_MS_MIN)).await;
+        }
         let request = request::build(shared, RequestContent::Held);
-        let answer = client.exchange(&request, wait_ms).await;
-        let ended = update_backend_status(shared, client, &answer);
+        let url = client.url();
+        let answer = tokio::select! {
+            biased;
+            answer = client.exchange(&request, wait_ms) => answer,
+            // The answer would probably never arrive on the old route.
+            () = client.wait_for_new_route() => continue,
+        };
+        shared.status.send_modify(|status| failures.record(status, Loop::Pull, url, &answer));
         match answer {
             Ok(answer) => {
                 let rest = answer.poll_after_ms.map(|ms| Duration::from_millis(ms).min(PAUSE_MAX));
@@ -117,14 +132,11 @@ async fn pull(shared: &Arc<Shared>, client: &BackendClient, wait_ms: Millis) {
             }
             Err(error) => pause.wait(error.retry_after()).await,
         }
-        if ended {
-            client.next_url();
-        }
     }
 }
 
 /// Sends outcomes, state and logs to the backend.
-async fn push(shared: &Arc<Shared>, client: &BackendClient) {
+async fn push(shared: &Arc<Shared>, client: &BackendClient, failures: &Failures) {
     let mut applied = shared.node.applied_watch();
     let (mut pause, mut logs, mut reports) = (Pause::default(), Logs::default(), Reports::default());
     loop {
@@ -143,12 +155,12 @@ async fn push(shared: &Arc<Shared>, client: &BackendClient) {
             let _ = timeout_at(Instant::now() + reports::COMPUTE_EVERY, applied.changed()).await;
             continue;
         }
-        match client.exchange(&request, 0).await {
+        let url = client.url();
+        let answer = client.exchange(&request, 0).await;
+        shared.status.send_modify(|status| failures.record(status, Loop::Push, url, &answer));
+        match answer {
             Ok(answer) => {
                 reports.record_answer(&request, &answer);
-                if answer.recall != recall {
-                    shared.status.send_modify(|status| contact::note_answer(status, answer.recall));
-                }
                 pause.wait_unless(follow_matching_answer(shared, &request, answer).await).await;
             }
             Err(error) => {
@@ -182,39 +194,6 @@ async fn follow_matching_answer(shared: &Arc<Shared>, request: &ExchangeRequest,
     let followed =
         answer::follow_answer(&shared.node, shared.epoch, change_limits, &backend_audit_context(), answer).await;
     followed.inspect_err(|why| warn!(%why, "Could not fully apply the backend's answer: {why}")).is_ok()
-}
-
-/// Updates the backend's status for the API and metrics. Logs a message when the backend becomes unavailable or recovers. Returns true if
-/// another backend instance should be tried.
-fn update_backend_status(
-    shared: &Shared,
-    client: &BackendClient,
-    answer: &Result<ExchangeAnswer, exchange::Error>,
-) -> bool {
-    let before = shared.status.borrow().backend.clone().unwrap_or_default();
-    match answer {
-        Ok(_) if before.error.is_some() || before.heard_ms.is_none() => {
-            info!(url = client.url(), "Connected to the backend");
-        }
-        Err(error) if before.error.as_deref() != Some(&*error.to_string()) => {
-            warn!(url = client.url(), %error, "The exchange with the backend failed. The kitchen continues without it: {error}");
-        }
-        Ok(_) | Err(_) => {}
-    }
-    shared.status.send_modify(|status| {
-        let error = answer.as_ref().err().map(ToString::to_string);
-        status.backend = Some(BackendStatus { url: client.url().to_owned(), error, ..before });
-        match answer {
-            Ok(answer) => {
-                contact::note_answer(status, answer.recall);
-                contact::note_order(status, answer.ordered_rules);
-            }
-            Err(error) if error.is_rejection() => status.backend_problem = Some(BackendProblem::Rejected),
-            // A single failure is not reported. If a problem is already reported, it becomes `Silent`.
-            Err(_) => status.backend_problem = status.backend_problem.and(Some(BackendProblem::Silent)),
-        }
-    });
-    answer.is_err()
 }
 
 /// Exponential backoff with jitter.

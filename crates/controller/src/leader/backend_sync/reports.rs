@@ -86,7 +86,9 @@ impl Reports {
         }
     }
 
+    /// A report follows in any case, because only a success ends the failure.
     pub(crate) fn record_failure(&mut self) {
+        self.is_health_new = true;
         self.sent = None;
     }
 }

@@ -18,6 +18,7 @@ use brigade_protocol::exchange::{
 use brigade_protocol::guests::OrderAllergy;
 use brigade_protocol::statistics::{DAY_START_MINUTE, EARLIER_DISCARDS, LatestDay};
 use brigade_protocol::{Id, Millis};
+use brigade_replica::Stage;
 
 /// Maximum total size of the outcomes in a request. The backend accepts up to 2 MiB, and a single outcome is at most about 64 KiB.
 const OUTCOMES_BYTES_MAX: usize = 512 << 10;
@@ -206,9 +207,10 @@ pub(crate) fn report_with_forecasts(kitchen: &Kitchen, now: Millis, forecasts: &
     Report { forecasts, ..report(kitchen) }
 }
 
-/// Withdraws the report's promises if the devices obey no controller, so that the backend chooses another kitchen.
+/// Withdraws the report's promises if the kitchen can't start the backend's orders, so that the backend chooses another kitchen.
 pub(crate) fn admit_standstill(mut report: Report, kitchen: &Kitchen, replica: &ReplicaFacts) -> Report {
-    if replica.is_standing_still(kitchen, wall_ms()) && report.state != OUT_OF_ORDER {
+    let is_unable = replica.is_standing_still(kitchen, wall_ms()) || replica.is_stuck_at(Stage::Acknowledged);
+    if is_unable && report.state != OUT_OF_ORDER {
         report.state = OUT_OF_ORDER.to_owned();
         report.status = OUT_OF_ORDER.to_owned();
         report.quotes.clear();

@@ -41,11 +41,6 @@ pub struct Inbound {
     pub publisher: Publisher,
 }
 
-impl Inbound {
-    /// Does nothing, because the message has been acknowledged. Kept for programs that call it.
-    pub fn acknowledge(&self) {}
-}
-
 /// The connection to one broker.
 pub struct Link {
     pub url: String,

@@ -92,6 +92,8 @@ async fn watch_pizzas(node: &RaftNode, watch: &mut StandstillWatch, control: Con
     }
     let now = node.now();
     let waited_ms = node.with_kitchen(|kitchen| watch.observe(kitchen, now));
+    let long_wait = node.with_kitchen(|kitchen| watch.find_long_wait(kitchen, now));
+    status.send_if_modified(|status| std::mem::replace(&mut status.long_wait, long_wait.clone()) != long_wait);
     let is_stuck = waited_ms.is_some();
     if status.send_if_modified(|status| std::mem::replace(&mut status.is_cooking_stuck, is_stuck) != is_stuck) {
         match waited_ms {
@@ -117,7 +119,7 @@ fn find_neglect(node: &RaftNode, recorder: &HeartbeatRecorder, now: Millis) -> O
 }
 
 /// Returns None if no device is expected to send heartbeats.
-fn find_quickest_heartbeat_ms(kitchen: &Kitchen) -> Option<Millis> {
+pub(super) fn find_quickest_heartbeat_ms(kitchen: &Kitchen) -> Option<Millis> {
     list_switched_on(kitchen).map(|device| device.facts.heartbeat_ms.max(HEARTBEAT_MS_MIN)).min()
 }
 

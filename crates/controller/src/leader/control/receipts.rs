@@ -29,8 +29,6 @@ pub(in crate::leader) struct Receipts {
     stays: BTreeMap<DeviceId, Stay>,
     /// When any of the kitchen's devices last received a lease, as far as this node knows.
     pub obeyed_at: Option<Millis>,
-    /// When this node last sent a lease.
-    pub answered_at: Millis,
     pub waits: Waits,
     /// Since when no instruction of this node's tenure has arrived.
     pub unconfirmed_since: Option<Millis>,

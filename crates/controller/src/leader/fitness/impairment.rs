@@ -1,7 +1,8 @@
-//! Decides whether another node is better connected to the devices than the node in charge. The tenure's monitor and the simulation call it.
+//! Detects that another node is better connected to the devices than the node in charge. The tenure's monitor and the simulation call it.
 
-use brigade_kitchen::{DeviceId, Kitchen, Millis, NodeId};
+use brigade_kitchen::{DeviceId, Kitchen, Millis};
 
+use super::succession::Trouble;
 use crate::leader::liveness::heartbeats::HeartbeatReport;
 use crate::leader::liveness::monitor::MonitorInput;
 use crate::leader::memory::Memory;
@@ -19,15 +20,6 @@ const GAP_MS_MAX: Millis = 5_000;
 /// Longest time that one check can add to the evidence. A longer interval means that this node itself stood still.
 const CHECK_MS_MAX: Millis = 700;
 
-/// Reason why another node should be in charge.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Impaired {
-    /// This node has had no broker connection for `NO_BROKER_MS`, and another node has one.
-    NoBroker,
-    /// For at least `DEAF_MS`, another replica has been receiving heartbeats from more devices than this node has.
-    Deaf,
-}
-
 /// Tracks how long this node has been impaired: either it has no broker connection, or it hears from fewer devices than another replica.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ImpairmentDetector {
@@ -36,20 +28,20 @@ pub struct ImpairmentDetector {
 }
 
 impl ImpairmentDetector {
-    /// Compares this node's broker connections and received heartbeats with those of the other replicas. Returns a reason to hand over
-    /// leadership if this node's connectivity has been worse than another replica's for too long.
+    /// Compares this node's broker connections and received heartbeats with those of the other replicas. Reports
+    /// trouble if this node's connectivity has been worse than another replica's for too long.
     pub fn judge(
         &mut self,
         kitchen: &Kitchen,
         memory: &Memory,
         hearing: &MonitorInput,
         others: &[HeartbeatReport],
-    ) -> Option<Impaired> {
+    ) -> Option<Trouble> {
         let is_alone = hearing.subscribed_at.is_none() && others.iter().any(|report| report.listening);
         let is_deaf = hears_fewer_devices(kitchen, memory, hearing, others);
         let alone_ms = self.alone.observe(is_alone, hearing.mono);
         let deaf_ms = self.deaf.observe(is_deaf, hearing.mono);
-        (alone_ms >= NO_BROKER_MS).then_some(Impaired::NoBroker).or((deaf_ms >= DEAF_MS).then_some(Impaired::Deaf))
+        (alone_ms >= NO_BROKER_MS).then_some(Trouble::NoBroker).or((deaf_ms >= DEAF_MS).then_some(Trouble::Deaf))
     }
 }
 
@@ -74,12 +66,6 @@ impl Suspicion {
     }
 }
 
-/// Returns the node that has a broker and hears from the most devices.
-pub(in crate::leader) fn choose_successor(kitchen: &Kitchen, others: &[HeartbeatReport]) -> Option<NodeId> {
-    let rank = |it: &&HeartbeatReport| (count_heard(kitchen, |id| it.ages_ms.get(id).copied()), !it.storage_low);
-    others.iter().filter(|report| report.listening).max_by_key(rank).map(|report| report.node)
-}
-
 fn hears_fewer_devices(kitchen: &Kitchen, memory: &Memory, hearing: &MonitorInput, others: &[HeartbeatReport]) -> bool {
     let measure_age = |at: Millis| hearing.mono.saturating_sub(at);
     let own = count_heard(kitchen, |id| memory.pulses.get(id).map(|pulse| measure_age(pulse.heard_ms)));
@@ -91,7 +77,7 @@ fn hears_fewer_devices(kitchen: &Kitchen, memory: &Memory, hearing: &MonitorInpu
 }
 
 /// Counts the kitchen's devices whose last heartbeat is less than three heartbeat intervals old.
-fn count_heard(kitchen: &Kitchen, ages: impl Fn(&DeviceId) -> Option<Millis>) -> usize {
+pub(super) fn count_heard(kitchen: &Kitchen, ages: impl Fn(&DeviceId) -> Option<Millis>) -> usize {
     kitchen.devices().filter(|d| ages(&d.id).is_some_and(|age| age < 3 * d.facts.heartbeat_ms.max(1))).count()
 }
 

@@ -2,7 +2,7 @@
 //! tell each other how long ago they last heard from each device, and a node that takes charge starts with the
 //! heartbeats that it has recorded. This module publishes nothing and makes no decisions.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -68,6 +68,13 @@ impl HeartbeatRecorder {
         let obeyed_ms = self.lock_receipts().obeyed_at.map(|at| now.saturating_sub(at));
         let neglected_ms = self.lock_receipts().neglected_since.map(|at| now.saturating_sub(at));
         HeartbeatReport { listening, ages_ms, obeyed_ms, neglected_ms, ..HeartbeatReport::default() }
+    }
+
+    /// Returns the URLs of the brokers to which this replica has no connection.
+    pub(crate) fn list_unreached_brokers(&self) -> BTreeSet<String> {
+        let links = self.links.lock().clone();
+        let all = links.iter().flat_map(|links| links.iter());
+        all.filter(|link| link.subscribed_at().is_none()).map(|link| link.url.clone()).collect()
     }
 
     /// Returns the latest `Pulse` of each device that this replica has heard from.

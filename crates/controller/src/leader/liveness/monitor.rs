@@ -10,7 +10,7 @@ use brigade_kitchen::{Device, DeviceId, InstructionId, Kitchen, Life, Millis, St
 
 use crate::leader::memory::Memory;
 
-pub use crate::leader::fitness::impairment::{Impaired, ImpairmentDetector};
+pub use crate::leader::fitness::impairment::ImpairmentDetector;
 
 /// Minimum heartbeat timeout before a device is marked lost, in milliseconds. The timeout restarts whenever any replica receives a
 /// heartbeat from the device, through any broker.

@@ -1,15 +1,41 @@
-//! Notices that a due order waits while no pizza advances. The check ignores the cause, so it also finds unforeseen faults.
+//! Notices that a due order waits while no pizza advances. The check ignores the cause, so it also finds unforeseen faults. A pizza
+//! that waits for something of its own raises no alarm, but is reported with that reason instead.
 //!
 //! Each node watches its own copy of the kitchen. Nothing here may change the state, or be called by `apply`.
 
 use std::collections::BTreeMap;
 
+use crate::orders::order::Waiting;
 use crate::schedule::{LOOK_AHEAD, explain};
 use crate::status::KitchenState;
-use crate::{AttemptState, Job, Kitchen, Millis, Pizza, PizzaId, PizzaState, devices};
+use crate::{AttemptState, Job, Kitchen, Millis, Order, OrderId, Pizza, PizzaId, PizzaState, devices};
 
 /// Time without an advance that needs no explanation. It covers a failover, a refused task, and the pauses between steps.
 const SPARE_MS: Millis = 45_000;
+
+/// Time after which a hindered order is reported.
+const HINDERED_MS: Millis = 50_000;
+
+/// Something that one pizza waits for, while others can pass it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
+pub enum Hindrance {
+    Person,
+    Ingredient,
+    /// An oven that suits its recipe.
+    Oven,
+    /// The backend's permission to start.
+    Backend,
+    /// The end of a hold on the device that has it.
+    Hold,
+}
+
+/// A due order with a pizza that has long been hindered.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LongWait {
+    pub order: OrderId,
+    pub hindrance: Hindrance,
+}
 
 /// Remembers how far each pizza has come, and what has run since one last advanced.
 #[derive(Clone, Debug, Default)]
@@ -21,6 +47,8 @@ pub struct StandstillWatch {
     since: Option<Millis>,
     /// The longest time that a step of each kind may take. A step that is repeated in vain thus explains its time only once.
     explained_ms: BTreeMap<Job, Millis>,
+    /// Kitchen time since which each due order has been hindered.
+    hindered_since: BTreeMap<OrderId, Millis>,
 }
 
 impl StandstillWatch {
@@ -38,6 +66,23 @@ impl StandstillWatch {
         }
         let waited_ms = now.saturating_sub(*self.since.get_or_insert(now));
         (waited_ms > SPARE_MS + self.explained_ms.values().sum::<Millis>()).then_some(waited_ms)
+    }
+
+    /// Returns the order that has been hindered for the longest time, once that is long. Call this as often as `observe`.
+    pub fn find_long_wait(&mut self, kitchen: &Kitchen, now: Millis) -> Option<LongWait> {
+        let describe = |pizza: &Pizza| {
+            let hindrance =
+                explain::find_hindrance(kitchen, pizza).or(is_held(kitchen, pizza).then_some(Hindrance::Hold))?;
+            Some((pizza.order.clone(), hindrance))
+        };
+        let mut hindered: BTreeMap<OrderId, Hindrance> = list_due_pizzas(kitchen, now).filter_map(describe).collect();
+        hindered.extend(kitchen.find_order_awaiting_backend(now).map(|order| (order.id.clone(), Hindrance::Backend)));
+        self.hindered_since.retain(|order, _| hindered.contains_key(order));
+        hindered.retain(|order, _| now >= *self.hindered_since.entry(order.clone()).or_insert(now) + HINDERED_MS);
+        // A question explains its own order, so any other hindrance comes first.
+        let rank =
+            |(order, hindrance): &(OrderId, Hindrance)| (*hindrance == Hindrance::Person, self.hindered_since[order]);
+        hindered.into_iter().min_by_key(rank).map(|(order, hindrance)| LongWait { order, hindrance })
     }
 
     fn note_advance(&mut self, kitchen: &Kitchen) -> bool {
@@ -65,16 +110,42 @@ fn count_milestones(state: PizzaState) -> u8 {
     }
 }
 
-/// A kitchen that is on hold or out of order says so itself.
+/// A kitchen that is out of order says so itself, and `find_long_wait` reports each other reason that excuses a pizza here.
 fn is_advance_due(kitchen: &Kitchen, now: Millis) -> bool {
-    let is_held = |pizza: &Pizza| pizza.place().is_some_and(|place| kitchen.is_held(&place.device));
-    let is_early = |pizza: &Pizza| {
-        kitchen.order(&pizza.order).is_some_and(|order| order.ready_wall.is_some() && now < order.promised_at)
+    // The kitchen announces only a few orders to the backend at a time.
+    let is_behind = |pizza: &Pizza| {
+        kitchen.order(&pizza.order).is_some_and(|order| order.waiting() == Waiting::ToBeAnnounced)
+            && !kitchen.pizzas.announced().is_empty()
     };
-    let queued = kitchen.pizzas.queue().iter().take(LOOK_AHEAD).filter_map(|key| kitchen.pizzas.get(&key.2));
-    kitchen.pizzas.list_active().chain(queued).any(|pizza| !is_early(pizza) && !explain::is_set_aside(kitchen, pizza))
-        && !kitchen.pizzas.list_active().any(is_held)
+    list_due_pizzas(kitchen, now).any(|pizza| explain::find_hindrance(kitchen, pizza).is_none() && !is_behind(pizza))
+        && !kitchen.pizzas.list_active().any(|pizza| is_held(kitchen, pizza))
         && kitchen.status().state != KitchenState::OutOfOrder
+}
+
+/// Returns the pizzas that are under way or next in the queue, apart from those for a later time.
+fn list_due_pizzas(kitchen: &Kitchen, now: Millis) -> impl Iterator<Item = &Pizza> {
+    let is_early = move |order: &Order| order.ready_wall.is_some() && now < order.promised_at;
+    let queues = [kitchen.pizzas.queue(), kitchen.pizzas.unannounced()].map(|queue| queue.iter().take(LOOK_AHEAD));
+    let queued = queues.into_iter().flatten().filter_map(|key| kitchen.pizzas.get(&key.2));
+    let all = kitchen.pizzas.list_active().chain(queued);
+    all.filter(move |pizza| is_held(kitchen, pizza) || !kitchen.order(&pizza.order).is_some_and(is_early))
+}
+
+fn is_held(kitchen: &Kitchen, pizza: &Pizza) -> bool {
+    pizza.place().is_some_and(|place| kitchen.is_held(&place.device))
+}
+
+impl Kitchen {
+    /// Returns the oldest due order that only lacks the backend's permission to start.
+    pub fn find_order_awaiting_backend(&self, now: Millis) -> Option<&Order> {
+        let is_lease_over = self.meta().backend.lease_until <= now;
+        let is_waiting = |order: &&Order| match order.waiting() {
+            Waiting::ToBeCleared => true,
+            Waiting::ToBegin | Waiting::ToBeAnnounced => is_lease_over && order.is_returnable(),
+            Waiting::ToBeConfirmed => false,
+        };
+        self.active_orders().filter(is_waiting).min_by_key(|order| order.number)
+    }
 }
 
 /// Returns each step that is under way, with the time that it may take.

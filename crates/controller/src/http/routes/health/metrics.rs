@@ -7,6 +7,7 @@ use std::fmt::{Display, Write};
 use axum::extract::State;
 use axum::http::header;
 use axum::response::IntoResponse;
+use strum::VariantArray;
 
 use brigade_kitchen::Kitchen;
 use brigade_replica::Stage;
@@ -34,9 +35,9 @@ pub(crate) async fn metrics(State(api): State<Api>) -> impl IntoResponse {
     page.gauge("brigade_under_control", help, is_under_control(&api).await.into());
     let is_suspect = api.node().clock_warning().is_some();
     page.gauge("brigade_clock_suspect", "1 if this replica's wall clock may be wrong.", is_suspect.into());
-    let stages = [Stage::Proposed, Stage::Stored, Stage::Committed, Stage::Applied, Stage::Sent, Stage::Confirmed];
-    let waits =
-        stages.map(|stage| (labels(&[("stage", stage.as_str())]), api.node().measure_wait(stage).as_secs_f64()));
+    let describe =
+        |stage: &Stage| (labels(&[("stage", stage.as_str())]), api.node().measure_wait(*stage).as_secs_f64());
+    let waits = Stage::VARIANTS.iter().map(describe);
     page.add(
         "brigade_work_wait_seconds",
         "gauge",

@@ -146,6 +146,9 @@ fn reasons(api: &Api) -> Vec<String> {
     }
     let stall = node.list_stalls().into_iter().find(|stall| stall.node == node.node_id() && !stall.is_over);
     reasons.extend(stall.map(|stall| format!("this node's work stands still at the stage \"{}\"", stall.place)));
+    let unreachable = node.find_unreachable_leader();
+    reasons
+        .extend(unreachable.map(|leader| format!("this node can't call the peer port of its leader, node {leader}")));
     let behind = node.status().committed.unwrap_or(0).saturating_sub(node.applied_index());
     if behind > BEHIND_MAX {
         reasons.push(format!("{behind} committed log entries have not been applied yet"));
