@@ -1,12 +1,15 @@
-//! Stops the packets of one service on a link, as a firewall does.
+//! Stops or delays the packets of one service on a link, as a firewall does.
+
+use std::time::Duration;
 
 use smoltcp::phy::ChecksumCapabilities;
 use smoltcp::wire::{IpProtocol, Ipv4Packet, Ipv4Repr, TCP_HEADER_LEN, TcpPacket};
 
 use crate::network::Packet;
+use crate::stack::FIRST_PORT;
 
 /// The packets that a rule applies to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Port {
     Source(u16),
@@ -20,6 +23,20 @@ pub enum Barrier {
     Silence,
     /// The packet is dropped, and its sender receives a reset.
     Refusal,
+    /// The packet arrives this much later. Those of other services overtake it.
+    Delay(Duration),
+    /// A packet with more bytes than this is dropped, as with a wrong MTU.
+    SizeLimit(usize),
+}
+
+impl Barrier {
+    /// Returns false if a packet of this size passes as if there were no barrier.
+    pub fn affects(self, bytes: usize) -> bool {
+        match self {
+            Self::Silence | Self::Refusal | Self::Delay(_) => true,
+            Self::SizeLimit(bytes_max) => bytes > bytes_max,
+        }
+    }
 }
 
 impl Port {
@@ -32,6 +49,14 @@ impl Port {
 }
 
 impl Packet {
+    /// Returns the port of the listener, at whichever end of the connection it is.
+    pub(crate) fn find_service(&self) -> Port {
+        match self.source().port() {
+            FIRST_PORT.. => Port::Destination(self.destination().port()),
+            port => Port::Source(port),
+        }
+    }
+
     /// Returns the reset with which a closed port would answer this packet. A reset itself gets no answer.
     pub(crate) fn build_reset(&self) -> Option<Self> {
         let refused = Some(self.read_tcp()).filter(|refused| !refused.rst())?;

@@ -16,6 +16,6 @@ mod world;
 
 pub use firewall::{Barrier, Port};
 pub use machine::{Conditions, Pace};
-pub use network::Link;
+pub use network::{Flow, Link};
 pub use process::assemble_shim_source;
 pub use world::World;

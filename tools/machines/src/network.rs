@@ -18,10 +18,21 @@ pub struct Link {
     pub delay: Duration,
     /// Share of the packets that are lost. 100 cuts the link.
     pub loss_pct: u32,
-    /// A service whose packets are stopped.
+    /// A service whose packets are stopped or delayed.
     pub firewall: Option<(Port, Barrier)>,
     /// Larger packets are lost, as with a wrong MTU.
     pub bytes_max: Option<usize>,
+}
+
+/// Packets of one size that one machine has sent to another, whether or not they have arrived.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct Flow {
+    pub from: Ipv4Addr,
+    pub to: Ipv4Addr,
+    /// The listener's port. It is the destination if the sender has opened the connection.
+    pub port: Port,
+    pub bytes: usize,
 }
 
 #[derive(Default)]
@@ -30,6 +41,8 @@ pub(crate) struct Network {
     links: BTreeMap<(Ipv4Addr, Ipv4Addr), (Link, Duration)>,
     /// Packets by their time of arrival and their number.
     in_flight: BTreeMap<(Duration, u64), Packet>,
+    /// Each flow, and when its latest packet was sent.
+    flows: BTreeMap<Flow, Duration>,
     sent: u64,
     trace: DefaultHasher,
 }
@@ -42,14 +55,26 @@ impl Network {
     pub fn send(&mut self, now: Duration, packet: Packet, chance: &mut impl RngExt) {
         (now, &packet.0).hash(&mut self.trace);
         self.sent += 1;
-        let (link, arrives_at) = self.links.entry((*packet.source().ip(), *packet.destination().ip())).or_default();
-        if let Some((_, barrier)) = link.firewall.filter(|(port, _)| port.matches(&packet)) {
-            let reset = packet.build_reset().filter(|_| barrier == Barrier::Refusal);
-            self.in_flight.extend(reset.map(|reset| ((now + link.delay, self.sent), reset)));
-        } else if !chance.random_ratio(link.loss_pct, 100) && link.bytes_max.is_none_or(|max| packet.0.len() <= max) {
-            *arrives_at = (now + link.delay * chance.random_range(100..=150) / 100).max(*arrives_at);
-            self.in_flight.insert((*arrives_at, self.sent), packet);
-        }
+        let (from, to) = (*packet.source().ip(), *packet.destination().ip());
+        let bytes = packet.0.len();
+        self.flows.insert(Flow { from, to, port: packet.find_service(), bytes }, now);
+        let (link, arrives_at) = self.links.entry((from, to)).or_default();
+        let rule = link.firewall.filter(|(port, barrier)| port.matches(&packet) && barrier.affects(bytes));
+        let arrival = match rule.map(|(_, barrier)| barrier) {
+            Some(Barrier::Silence | Barrier::SizeLimit(_)) => None,
+            Some(Barrier::Refusal) => packet.build_reset().map(|reset| (now + link.delay, reset)),
+            Some(Barrier::Delay(delay)) => Some((now + link.delay + delay, packet)),
+            None if chance.random_ratio(link.loss_pct, 100) || link.bytes_max.is_some_and(|max| bytes > max) => None,
+            None => {
+                *arrives_at = (now + link.delay * chance.random_range(100..=150) / 100).max(*arrives_at);
+                Some((*arrives_at, packet))
+            }
+        };
+        self.in_flight.extend(arrival.map(|(at, packet)| ((at, self.sent), packet)));
+    }
+
+    pub fn list_flows(&self, since: Duration) -> Vec<Flow> {
+        self.flows.iter().filter(|(_, sent_at)| **sent_at >= since).map(|(flow, _)| *flow).collect()
     }
 
     pub fn find_next_arrival(&self) -> Option<Duration> {

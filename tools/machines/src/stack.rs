@@ -21,7 +21,8 @@ const CLOCK_FACTOR: u32 = 5;
 /// Linux repeats the first packet of a connection only after a second.
 const SYN_PAUSE: Duration = Duration::from_secs(1);
 const BUFFER_BYTES: usize = 60 * 1024;
-const FIRST_PORT: u16 = 32_768;
+/// Outgoing connections get this port or a higher one.
+pub(crate) const FIRST_PORT: u16 = 32_768;
 
 pub(crate) struct Stack {
     interface: Interface,

@@ -12,7 +12,7 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
 use crate::machine::{Conditions, Machine};
-use crate::network::{Link, Network};
+use crate::network::{Flow, Link, Network};
 use crate::process::Process;
 use crate::stack::Stack;
 
@@ -78,6 +78,11 @@ impl World {
 
     pub fn set_link(&mut self, from: Ipv4Addr, to: Ipv4Addr, link: Link) {
         self.network.set_link(from, to, link);
+    }
+
+    /// Returns the flows that have had a packet at this time or later.
+    pub fn list_flows(&self, since: Duration) -> Vec<Flow> {
+        self.network.list_flows(since)
     }
 
     /// Returns a digest of all packets so far, with their times.
