@@ -26,7 +26,7 @@ INSTALL_TEST := $(ISOLATED) python3 -B tests/python/install/run.py $(TARGET)/deb
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test test-all test-heavy verify fix build docs release deps \
-	release-check test-views long-compatibility long-ci long-simulate long-layouts long-logs long-recovery long-failures long-failovers long-cuts long-breakage long-slowness long-busy long-week long-restores long-chaos long-fleet long-replica long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-rollout long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-stops long-mutants long-api long-page long-camera long-monitoring \
+	release-check test-views long-compatibility long-ci long-simulate long-layouts long-logs long-recovery long-failures long-failovers long-cuts long-breakage long-single long-slowness long-busy long-week long-restores long-chaos long-fleet long-replica long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-rollout long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-stops long-mutants long-api long-page long-camera long-monitoring \
 	bench bench-instructions bench-schedule bench-system bench-faults bench-witness bench-archive bench-outages bench-report bench-page \
 	release-build image deb deb-arm64 compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros example-micropython example-mujoco demo-mujoco film-mujoco mujoco-deps film
@@ -116,6 +116,10 @@ long-cuts: release-build ## Cut each service between each pair of simulated mach
 
 long-breakage: deps ## Make each task of a node panic and hang, on simulated machines: STEP=1 FROM=0
 	BREAK_STEP=$(or $(STEP),1) $(TEST) --test system -- --nocapture every_broken_task
+
+long-single: $(if $(CHAOS_PROGRAM),deps,release-build) ## Give one simulated node each fault of a link or a setting: STEP=1 FROM=0 ONLY=Printer SAMPLE=20 SEED=7; CASE=17 traces one
+	CHAOS_PROGRAM=$(abspath $(or $(CHAOS_PROGRAM),$(TARGET)/release/brigade)) TABLE_STEP=$(or $(STEP),1) \
+		$(TEST) --test system -- --nocapture every_fault_of_one_node
 
 long-slowness: deps ## Cook on slow simulated nodes at real speed
 	$(TEST) --test system -- --nocapture --ignored slow_nodes_keep

@@ -9,7 +9,7 @@ use std::time::Duration;
 use brigade_check_history::{Answer, Ask, History, calls};
 use brigade_net::clock::boottime_ms;
 use reqwest::Method;
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::runtime::Handle;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
@@ -53,11 +53,11 @@ async fn run_clients() {
     }
     let recorder = Arc::new(Recorder::begin(Path::new(HISTORY)));
     let api = Arc::new(Api::new(BOXES.map(|machine| (machine, locate_api(machine))).into(), recorder));
-    open_kitchen(&api).await;
+    open_kitchen(&api, "quick", &describe_quick_recipe()).await;
     if std::env::var_os(MAINTENANCE).is_some() {
         begin_maintenance(&api).await;
     }
-    BOXES.into_iter().for_each(|machine| drop(tokio::spawn(watch_headline(api.clone(), machine))));
+    BOXES.into_iter().for_each(|machine| drop(tokio::spawn(watch_headline(api.clone(), machine, LOOK_PAUSE))));
     let rush = std::env::var(RUSH).ok();
     let guests = Guests::start(&Handle::current(), &api, u64::from(rush.is_none()));
     let (count, recipe) = rush.as_ref().and_then(|rush| rush.split_once(' ')).unwrap_or(("0", ""));
@@ -82,9 +82,10 @@ async fn run_clients() {
     std::fs::write(REPORT, api.get_any("/v1/report").await.unwrap_or_default().to_string()).unwrap();
 }
 
-async fn open_kitchen(api: &Api) {
+/// Waits until the kitchen can cook, and gives it a recipe.
+pub async fn open_kitchen(api: &Api, id: &str, recipe: &Value) {
     while api.get_any("/v1/kitchen").await.is_none_or(|kitchen| kitchen["state"] != "NORMAL")
-        || api.send(Method::PUT, 1, "/v1/recipes/quick", &describe_quick_recipe()).await.status / 100 != 2
+        || api.send(Method::PUT, 1, &format!("/v1/recipes/{id}"), recipe).await.status / 100 != 2
     {
         sleep(2 * RETRY_PAUSE).await;
     }
@@ -105,7 +106,7 @@ async fn begin_maintenance(api: &Api) {
     }
 }
 
-async fn watch_headline(api: Arc<Api>, machine: u64) {
+pub async fn watch_headline(api: Arc<Api>, machine: u64, pause: Duration) {
     let mut file = File::options().create(true).append(true).open(HEADLINES).unwrap();
     loop {
         let asked_ms = boottime_ms();
@@ -120,7 +121,7 @@ async fn watch_headline(api: Arc<Api>, machine: u64) {
             }
             file.write_all(format!("{}\n", json!(look)).as_bytes()).unwrap();
         }
-        sleep(LOOK_PAUSE).await;
+        sleep(pause).await;
     }
 }
 
@@ -152,7 +153,7 @@ async fn call_until_answered(api: &Api, machine: u64, ask: Ask) {
     }
 }
 
-async fn wait_for_file(path: &str) -> String {
+pub async fn wait_for_file(path: &str) -> String {
     loop {
         match std::fs::read_to_string(path) {
             Ok(text) => return text,

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use brigade_machines::{Conditions, Link, Pace, Port, World};
 
-use super::files::{BOXES, CLIENTS, DEVICES, OPERATOR, WITNESS, locate_machine};
+use super::files::{BACKEND, BOXES, CLIENTS, DEVICES, OPERATOR, WITNESS, locate_machine};
 use super::scenario::{Direction, Kind, Partners, Site};
 
 /// A fault on one box.
@@ -47,7 +47,7 @@ pub fn count_on(first: u64, places: u64) -> u64 {
 pub fn apply_faults(world: &mut World, site: &Site, faults: &[&Injected]) {
     let machines: Vec<(u64, Ipv4Addr)> = BOXES
         .into_iter()
-        .chain([DEVICES, CLIENTS, OPERATOR])
+        .chain([DEVICES, CLIENTS, OPERATOR, BACKEND])
         .map(|machine| (machine, locate_machine(machine)))
         .collect();
     for &(from, address) in &machines {
@@ -59,6 +59,7 @@ pub fn apply_faults(world: &mut World, site: &Site, faults: &[&Injected]) {
                     let port = if BOXES.contains(&to) { Port::Destination } else { Port::Source };
                     Some((port(cut.service as u16), cut.barrier))
                 }
+                Kind::Link(link) => link.find_rule(fault.machine, from, to),
                 _ => None,
             });
             world.set_link(address, other, link);

@@ -20,6 +20,7 @@ pub const WITNESS: u64 = 3;
 pub const DEVICES: u64 = 10;
 pub const CLIENTS: u64 = 11;
 pub const OPERATOR: u64 = 12;
+pub const BACKEND: u64 = 13;
 pub const NEW_NODE: u64 = 4;
 
 pub const HISTORY: &str = "history.jsonl";
@@ -68,12 +69,20 @@ pub struct Programs<'a> {
 impl Programs<'_> {
     /// `replaced` is the box that runs `NEW_NODE`. As in the manual, only that box's configuration says so.
     pub fn prepare_controller(&self, machine: u64, replaced: Option<u64>) -> Command {
-        let name_node = |other: u64| if replaced == Some(machine) && other == machine { NEW_NODE } else { other };
-        let members = BOXES.map(|other| self.describe_node(other, name_node(other)));
-        let node = name_node(machine);
+        let node = if replaced == Some(machine) { NEW_NODE } else { machine };
+        self.prepare_node(machine, node, &self.render_config(machine, node))
+    }
+
+    /// Returns the configuration with which `machine` runs `node`, and writes the token that it names.
+    pub fn render_config(&self, machine: u64, node: u64) -> String {
+        let members = BOXES.map(|other| self.describe_node(other, if other == machine { node } else { other }));
         let own = members.iter().find(|member| member.id == node).expect("the machine is a box");
-        self.describe_kitchen().write(own, &members.each_ref());
         std::fs::write(self.dir.join("admin-token"), TOKEN).unwrap();
+        self.describe_kitchen().render(own, &members.each_ref())
+    }
+
+    pub fn prepare_node(&self, machine: u64, node: u64, config: &str) -> Command {
+        std::fs::write(self.dir.join(format!("node{node}.toml")), config).unwrap();
         let mut command = self.prepare(&program(), &format!("node{node}"));
         command.args(["controller", "--config", &format!("node{node}.toml")]);
         command.env("TOKIO_WORKER_THREADS", self.site.worker_threads.to_string());
@@ -112,10 +121,10 @@ impl Programs<'_> {
         command
     }
 
-    /// The clients are a part of this test program.
-    pub fn prepare_clients(&self) -> Command {
+    /// Clients are a part of this test program. `module` has their function `run_clients`.
+    pub fn prepare_clients(&self, module: &str) -> Command {
         let mut command = self.prepare(std::env::current_exe().unwrap().to_str().unwrap(), "clients");
-        command.args(["--exact", "chaos::simulated::clients::run_clients", "--ignored", "--nocapture"]);
+        command.args(["--exact", &format!("chaos::simulated::{module}::run_clients"), "--ignored", "--nocapture"]);
         command.envs(self.site.has_maintenance.then_some((super::clients::MAINTENANCE, "1")));
         command.envs(self.site.rush.map(|rush| (super::clients::RUSH, format!("{} {}", rush.pizzas, rush.recipe))));
         command
@@ -138,7 +147,7 @@ impl Programs<'_> {
         list_brokers(self.site.witness_ms.is_some())
     }
 
-    fn prepare(&self, program: &str, log: &str) -> Command {
+    pub fn prepare(&self, program: &str, log: &str) -> Command {
         static SHIM: LazyLock<Shim> =
             LazyLock::new(|| Shim::compile("machine.c", &brigade_machines::assemble_shim_source()));
         let log = File::options().create(true).append(true).open(self.dir.join(format!("{log}.log"))).unwrap();

@@ -11,6 +11,7 @@ mod output;
 mod partial;
 mod run;
 mod scenario;
+mod single;
 mod truth;
 mod verdict;
 

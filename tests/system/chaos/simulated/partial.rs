@@ -15,6 +15,8 @@ pub enum Service {
     Raft = 7300,
     Mqtt = 1883,
     Http = 7400,
+    Backend = 8080,
+    Printer = 9100,
 }
 
 /// Stops the packets of one service from one machine to another. Packets to a box are requests, and all others are responses.
@@ -83,7 +85,7 @@ fn list_paths(service: Service, has_witness: bool) -> Vec<(u64, Option<u64>)> {
     let boxes =
         || BOXES.into_iter().filter(|machine| !(has_witness && service == Service::Mqtt && *machine == WITNESS));
     let outsider = match service {
-        Service::Raft => None,
+        Service::Raft | Service::Backend | Service::Printer => None,
         Service::Mqtt => Some(DEVICES),
         Service::Http => Some(CLIENTS),
     };

@@ -56,7 +56,7 @@ impl<'a> Run<'a> {
     pub fn play(&mut self, faults: &[Fault]) -> Result<()> {
         self.update_machines()?;
         self.world.start(locate_machine(DEVICES), self.programs.prepare_devices())?;
-        self.world.start(locate_machine(CLIENTS), self.programs.prepare_clients())?;
+        self.world.start(locate_machine(CLIENTS), self.programs.prepare_clients("clients"))?;
         self.wait_until("the kitchen cooks", |run| run.programs.dir.join(COOKING).exists())?;
         let origin_ms = self.now_ms() + 2 * STEP_MS;
         let changes = faults.iter().flat_map(|fault| [fault.span_ms.start, fault.span_ms.end]);
@@ -158,12 +158,7 @@ impl<'a> Run<'a> {
 
     /// Returns the box that took charge last.
     fn find_leader(&self) -> Result<u64> {
-        let history = self.read_history()?;
-        let charges = history.replicas().filter_map(|(_, fact)| match fact.deed {
-            ReplicaEvent::TookCharge { epoch } => Some((epoch, fact.replica)),
-            _ => None,
-        });
-        let (_, node) = charges.max().context("no node has taken charge")?;
+        let (_, node) = list_charges(&self.read_history()?).max().context("no node has taken charge")?;
         Ok(self.replacement.filter(|_| node == NEW_NODE).map_or(node, |replacement| replacement.machine))
     }
 
@@ -208,6 +203,14 @@ impl<'a> Run<'a> {
     fn start_operator(&mut self, replaced: u64) -> Result<()> {
         Ok(self.world.start(locate_machine(OPERATOR), self.programs.prepare_replacement(replaced))?)
     }
+}
+
+/// Returns the epoch and the node of each tenure.
+pub fn list_charges(history: &History) -> impl Iterator<Item = (u64, u64)> {
+    history.replicas().filter_map(|(_, fact)| match fact.deed {
+        ReplicaEvent::TookCharge { epoch } => Some((epoch, fact.replica)),
+        _ => None,
+    })
 }
 
 fn stops_process(kind: Kind) -> bool {

@@ -7,6 +7,7 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 
 use super::partial::Cut;
+use super::single::LinkFault;
 
 const CYCLE: u64 = 32;
 
@@ -79,6 +80,7 @@ pub enum Kind {
         pct: u32,
     },
     Cut(Cut),
+    Link(LinkFault),
     Delay {
         ms: u64,
     },

@@ -105,7 +105,7 @@ fn is_every_device_answered(history: &History, since_ms: u64) -> bool {
     boots.all(|(_, boot)| answers.iter().any(|(_, answer)| answer.device == boot.device))
 }
 
-fn check_guarantees(history: &History) -> Result<()> {
+pub fn check_guarantees(history: &History) -> Result<()> {
     for judgement in judge(history) {
         ensure!(judgement.violation.is_none(), "{}: {:?}", judgement.invariant, judgement.violation);
     }
