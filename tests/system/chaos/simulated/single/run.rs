@@ -43,6 +43,8 @@ pub struct Injection {
     pub began_ms: u64,
     /// The time of the request for a transfer, if there was one. Otherwise, the same as `began_ms`.
     pub complete_ms: u64,
+    /// True if the node's file now contradicts those of the others.
+    pub has_contradiction: bool,
 }
 
 impl Role {
@@ -90,8 +92,7 @@ impl<'a> Run<'a> {
         let began_ms = self.now_ms();
         let needs_transfer = role == Role::Follower || matches!(fault, Some(Fault::Setting(_)));
         let complete_ms = began_ms + if needs_transfer { TRANSFER_MS } else { 0 };
-        let injection = Injection { fault, node, began_ms, complete_ms };
-        self.injections.push(injection);
+        let mut injection = Injection { fault, node, began_ms, complete_ms, has_contradiction: false };
         self.write_file(FAULTY, &node.to_string())?;
         match fault {
             Some(Fault::Link(link)) => {
@@ -100,10 +101,12 @@ impl<'a> Run<'a> {
             }
             Some(Fault::Setting(setting)) => {
                 let file = setting.apply(&self.files.describe_node(node)?, self.files.programs.dir)?;
+                injection.has_contradiction = file.is_noticeable;
                 self.start_node(node, &file.config)?;
             }
             None => {}
         }
+        self.injections.push(injection);
         if needs_transfer {
             self.advance_to(complete_ms)?;
             self.write_file(TRANSFER, "")?;

@@ -9,6 +9,7 @@ use anyhow::{Result, ensure};
 use brigade_controller::config::Config;
 use brigade_controller::config::declared::{DECLARED, find_key};
 use brigade_net::config_keys::{Key, Scope};
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::values::{list_larger, list_others, list_samples, vary_text};
@@ -38,6 +39,8 @@ pub struct FaultyFile {
     pub config: Value,
     /// True if `brigade controller --check` finds an error.
     pub is_refused: bool,
+    /// True if the file contradicts those of the other nodes.
+    pub is_noticeable: bool,
 }
 
 pub fn list_faults(base: &Value) -> Vec<SettingFault> {
@@ -56,27 +59,34 @@ pub fn list_faults(base: &Value) -> Vec<SettingFault> {
 }
 
 impl SettingFault {
-    /// Returns true if the file contradicts those of the other nodes. The kitchen supplies a shared value that a file lacks.
-    pub fn is_noticeable(self) -> bool {
-        let is_inside = |key: &&Key| key.name.split('.').zip(self.name.split('.')).all(|(own, other)| own == other);
-        let contradicts = |key: &Key| match self.change {
-            Change::Missing => key.scope == Scope::Equal,
-            Change::Different | Change::Larger => key.scope != Scope::Local,
-        };
-        DECLARED.iter().filter(is_inside).any(contradicts)
-    }
-
     /// Prefers a value that the program accepts, because a node that runs can do more harm than one that does not start.
     pub fn apply(self, base: &Value, dir: &Path) -> Result<FaultyFile> {
         let mut refused = None;
         for value in self.list_values(base, dir)? {
             let config = self.replace_value(base, value);
             if is_accepted(&config, dir)? {
-                return Ok(FaultyFile { config, is_refused: false });
+                let is_noticeable = self.contradicts(base, &config)?;
+                return Ok(FaultyFile { config, is_refused: false, is_noticeable });
             }
             refused.get_or_insert(config);
         }
-        Ok(FaultyFile { config: refused.expect("each change has a value"), is_refused: true })
+        Ok(FaultyFile { config: refused.expect("each change has a value"), is_refused: true, is_noticeable: true })
+    }
+
+    /// Compares the files with their defaults filled in, because removing a key that has its default value changes nothing.
+    fn contradicts(self, base: &Value, faulty: &Value) -> Result<bool> {
+        let base = json!(Config::deserialize(base)?);
+        let faulty = json!(Config::deserialize(faulty)?);
+        let differs = |key: &Key| key.list_values(&base) != key.list_values(&faulty);
+        Ok(DECLARED.iter().any(|key| self.must_match(key) && differs(key)))
+    }
+
+    /// The kitchen supplies a shared value that a file lacks.
+    fn must_match(self, key: &Key) -> bool {
+        match self.change {
+            Change::Missing => key.scope == Scope::Equal,
+            Change::Different | Change::Larger => key.scope != Scope::Local,
+        }
     }
 
     /// Returns the values to try, the best first. None removes the key.
@@ -96,7 +106,7 @@ impl SettingFault {
 
     /// Returns the variants of an enumeration, which serde lists when it refuses an unknown one.
     fn list_variants(self, base: &Value) -> Vec<Value> {
-        let error = serde_json::from_value::<Config>(self.replace_value(base, Some(json!("?")))).err();
+        let error = Config::deserialize(self.replace_value(base, Some(json!("?")))).err();
         let error = error.map(|error| error.to_string()).unwrap_or_default();
         let known = error.strip_prefix("unknown variant `?`").unwrap_or_default();
         known.split('`').skip(1).step_by(2).map(Value::from).collect()
@@ -140,7 +150,7 @@ fn locate(name: &str) -> String {
 
 /// The types are checked here first, which saves the start of a process.
 fn is_accepted(config: &Value, dir: &Path) -> Result<bool> {
-    if serde_json::from_value::<Config>(config.clone()).is_err() {
+    if Config::deserialize(config).is_err() {
         return Ok(false);
     }
     std::fs::write(dir.join(TRIAL_FILE), toml::to_string(config)?)?;

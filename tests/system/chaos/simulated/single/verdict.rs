@@ -134,11 +134,10 @@ fn find_naming_ms(records: &Records, Injection { node, began_ms, .. }: Injection
 }
 
 /// A fault may stay unreported only if the kitchen can't notice it. A node that has ended, or may not lead, has been noticed.
-fn needs_naming(run: &Run, Injection { fault, node, began_ms, .. }: Injection) -> bool {
+fn needs_naming(run: &Run, Injection { fault, node, began_ms, has_contradiction, .. }: Injection) -> bool {
     let is_noticeable = match fault {
         Some(Fault::Link(link)) => link.is_noticeable(node, &run.list_flows(began_ms)),
-        Some(Fault::Setting(setting)) => setting.is_noticeable(),
-        None => false,
+        Some(Fault::Setting(_)) | None => has_contradiction,
     };
     is_noticeable || run.has_exited(node) || run.records.find_leader() != Some(node)
 }
