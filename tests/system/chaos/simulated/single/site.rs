@@ -85,9 +85,11 @@ impl<'a> Files<'a> {
             "access": { "names": ["kitchen.example"], "requests_per_s": 1_000, "failures_per_min": 50 },
             "allow_unsigned_devices": false,
             "backend": backend,
-            "backup": { "dir": format!("backups{node}"), "every_h": 12, "keep": 7 },
+            "backup": { "dir": format!("node{node}-backups"), "every_h": 12, "keep": 7 },
             "bake_ms_max": 1_200_000,
             "broker_user": { "password_file": "broker-password" },
+            // All machines share a directory, so a path with another last letter must not be another node's.
+            "data_dir": format!("node{node}-data"),
             "embedded_broker": "0.0.0.0:1883",
             "embedded_broker_access": { "password_file": "broker.passwd", "acl_file": "broker.acl" },
             "guests_keep_days": 90,

@@ -27,7 +27,7 @@ pub fn list_larger(number: u64) -> Vec<Value> {
 /// Returns a value of each form, for a key that the file lacks, or whose text has a fixed form. No simulated machine has these addresses.
 pub fn list_samples() -> Vec<Value> {
     let texts = ["192.0.2.99:4000", "http://192.0.2.99:4000", "http://127.0.0.1:4000", "America/Chicago", "de"];
-    [json!(true), json!(2)].into_iter().chain(texts.map(Value::from)).chain(texts.map(|text| json!([text]))).collect()
+    [json!(true), json!(300)].into_iter().chain(texts.map(Value::from)).chain(texts.map(|text| json!([text]))).collect()
 }
 
 /// Replaces one letter or digit with the next. `place` counts from the end, where an address has its port.
