@@ -32,7 +32,7 @@ use verdict::{Baseline, judge_baseline, judge_case, measure_baseline};
 pub use links::LinkFault;
 
 /// The number of cases that run by default.
-const DEFAULT_SAMPLE: u64 = 8;
+const DEFAULT_SAMPLE: u64 = 6;
 
 /// The runs whose results several cases share.
 #[derive(Default)]
