@@ -71,30 +71,16 @@ pub enum Stamp {
 #[derive(Clone, Debug)]
 pub struct ReplicatedClock {
     anchor: Anchor,
-    /// True once a leader has sent its current time. From then on, entries from other nodes are no longer accepted as proof that the
-    /// cluster's clock has run without interruption.
-    has_leader_time: bool,
 }
 
 impl ReplicatedClock {
     /// Creates the clock at process startup. The clock resumes from the time `at`, because the length of the cluster's downtime is unknown.
     pub fn at_start(at: Millis, boottime_ms: u64) -> Self {
-        Self { anchor: Anchor { at, boottime_ms, measured: false }, has_leader_time: false }
+        Self { anchor: Anchor { at, boottime_ms, measured: false } }
     }
 
     pub fn anchor(&self) -> Anchor {
         self.anchor
-    }
-
-    /// Records that the leader includes its current time in its messages. Called before the leader's entries are accepted.
-    pub fn leader_sends_its_time(&mut self) {
-        self.has_leader_time = true;
-    }
-
-    /// Returns true if no leader has sent its time yet. Older releases never send it. If the leader runs such a release, its entries are
-    /// the only evidence that timekeeping was uninterrupted.
-    pub(crate) fn relies_on_entries(&self) -> bool {
-        !self.has_leader_time
     }
 
     /// Sets the clock to the leader's time. That time must have been measured without interruption. Ignores delayed messages.
@@ -117,7 +103,7 @@ impl ReplicatedClock {
             Stamp::NewCharge => {
                 // If the local clock is far ahead, the entry's timestamp may be stale. In that case, clear `measured` until the next
                 // heartbeat provides the current time.
-                measured &= is_behind || is_drift || !self.has_leader_time;
+                measured &= is_behind || is_drift;
                 true
             }
         };
@@ -249,9 +235,8 @@ mod tests {
     #[test]
     fn restarted_replica_learns_time_only_from_leader() {
         let mut clock = clock();
-        clock.leader_sends_its_time();
         // The last entry was proposed a minute ago.
-        clock.after_apply(2_000, clock.relies_on_entries(), Stamp::Other, 6_000);
+        clock.after_apply(2_000, false, Stamp::Other, 6_000);
         assert!(!clock.anchor.measured, "the age of the entry is unknown");
         clock.follow_leader_time(62_000, 6_010);
         assert_eq!(clock.anchor, Anchor { at: 62_000, boottime_ms: 6_010, measured: true });
@@ -268,7 +253,6 @@ mod tests {
     #[test]
     fn stale_takeover_entry_clears_measured_flag_until_next_heartbeat() {
         let mut clock = clock();
-        clock.leader_sends_its_time();
         clock.follow_leader_time(60_000, 6_000);
         clock.after_apply(20_000, true, Stamp::NewCharge, 6_010);
         assert!(!clock.anchor.measured);

@@ -26,19 +26,16 @@ pub(crate) struct Replica {
     applied: watch::Sender<u64>,
     observers: broadcast::Sender<Arc<Observed>>,
     clock: Mutex<ReplicatedClock>,
-    /// Index of the last entry in the log when this process started.
-    last_log_at_start: Option<u64>,
     pub conversion: Conversion,
 }
 
 impl Replica {
-    pub(crate) fn new(kitchen: Kitchen, applied: u64, last_log_at_start: Option<u64>, conversion: Conversion) -> Self {
+    pub(crate) fn new(kitchen: Kitchen, applied: u64, conversion: Conversion) -> Self {
         Self {
             clock: Mutex::new(ReplicatedClock::at_start(kitchen.now(), boottime_ms())),
             kitchen: RwLock::new(kitchen),
             applied: watch::Sender::new(applied),
             observers: broadcast::Sender::new(OBSERVERS_BEHIND_MAX),
-            last_log_at_start,
             conversion,
         }
     }
@@ -74,29 +71,9 @@ impl Replica {
         self.clock.lock().after_apply(at, measured, stamp, boottime_ms());
     }
 
-    /// Records that the leader's messages carry its current time.
-    pub(crate) fn leader_sends_its_time(&self) {
-        self.clock.lock().leader_sends_its_time();
-    }
-
     /// Sets the clock to the leader's time. `at` comes from a message that this replica has accepted.
     pub(crate) fn follow_leader_time(&self, at: Millis) {
         self.clock.lock().follow_leader_time(at, boottime_ms());
-    }
-
-    /// Returns true once a leader has sent its time. Leaders running earlier releases never do.
-    pub(crate) fn leaders_send_time(&self) -> bool {
-        !self.clock.lock().relies_on_entries()
-    }
-
-    /// Returns true if the entry at `index` proves that the cluster's clock ran without interruption up to the entry's timestamp. Call this
-    /// only for entries proposed by the node in charge.
-    ///
-    /// An entry that this node proposed is always accepted as proof. An entry from another node may predate an outage, so it is accepted
-    /// only if two conditions hold: it arrived after this process started, and no leader has sent its current time yet.
-    pub(crate) fn proves_time(&self, index: u64, is_own: bool) -> bool {
-        let clock = self.clock.lock();
-        is_own || (clock.relies_on_entries() && Some(index) > self.last_log_at_start)
     }
 
     pub(crate) fn anchor(&self) -> Anchor {

@@ -63,7 +63,7 @@ fn open_directory(options: &Options, fatal: &Fatal) -> Result<Opened, Error> {
     if rules > known {
         return Err(Error::NewerRules { found: rules, known });
     }
-    load(options, Arc::new(store), identity, found.last_log).map_err(damaged)
+    load(options, Arc::new(store), identity).map_err(damaged)
 }
 
 /// Returns the rules version of the kitchen in this database.
@@ -143,7 +143,7 @@ pub(crate) fn read_database_content(store: &Store) -> io::Result<DatabaseContent
     Ok(DatabaseContent { disk, vote: vote.as_ref().map(VoteSeen::of), last_log: last.map(|id| id.index) })
 }
 
-fn load(options: &Options, store: Arc<Store>, identity: IdentityFile, last_log: Option<u64>) -> io::Result<Opened> {
+fn load(options: &Options, store: Arc<Store>, identity: IdentityFile) -> io::Result<Opened> {
     let installing: Option<String> = store.meta(key::INSTALLING)?;
     let shelf =
         Shelf::open(options.data_dir.join("snapshots"), &options.cluster, options.rules_max, installing.as_deref())?;
@@ -151,7 +151,7 @@ fn load(options: &Options, store: Arc<Store>, identity: IdentityFile, last_log: 
     let applied: Option<LogId> = store.meta(key::APPLIED)?;
     let kitchen = install::load_kitchen(&store)?;
     let conversion = Conversion::load(&store, &kitchen, &options.data_dir)?;
-    let replica = Arc::new(Replica::new(kitchen, applied.map_or(0, |id| id.index), last_log, conversion));
+    let replica = Arc::new(Replica::new(kitchen, applied.map_or(0, |id| id.index), conversion));
     let shelf = Arc::new(shelf);
     let state_machine = StateMachine::new(store.clone(), replica.clone(), shelf.clone(), options)?;
     let own =

@@ -88,10 +88,10 @@ impl StateMachine {
         match entry.payload {
             EntryPayload::Blank => {}
             EntryPayload::Normal(proposal) => {
-                let leaders_send_time = self.replica.leaders_send_time();
-                batch.record_stamp(&proposal.0, responder.is_some(), leaders_send_time);
-                batch.measured |=
-                    has_reliable_timestamp(&proposal.0) && self.replica.proves_time(index, responder.is_some());
+                let is_own = responder.is_some();
+                batch.record_stamp(&proposal.0, is_own);
+                // Another node's entry may predate an outage. A follower learns the time from the leader's messages instead.
+                batch.measured |= is_own && has_reliable_timestamp(&proposal.0);
                 result = self.apply_kitchen(index, &proposal.0, batch)?;
             }
             EntryPayload::Membership(membership) => {
@@ -208,12 +208,12 @@ impl<'a> Batch<'a> {
 
     /// Records which node timestamped this entry. A later entry in the same batch never overwrites `Stamp::NewCharge`, because the local
     /// clock still has to be synchronized with the node that took charge.
-    fn record_stamp(&mut self, entry: &Entry, own: bool, leaders_send_time: bool) {
+    fn record_stamp(&mut self, entry: &Entry, own: bool) {
         let stamp = match entry.command {
             _ if own => Stamp::Own,
             // Timekeeping was uninterrupted, so all nodes' clocks agree. If this entry's timestamp differs from the local clock, the entry
             // was merely delayed, so don't reset the clock.
-            Command::TakeCharge { gap_measured: true, .. } if leaders_send_time => Stamp::Other,
+            Command::TakeCharge { gap_measured: true, .. } => Stamp::Other,
             Command::TakeCharge { .. } => Stamp::NewCharge,
             _ => Stamp::Other,
         };

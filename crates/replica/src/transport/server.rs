@@ -148,9 +148,6 @@ fn encoded<T: Serialize, E>(result: Result<T, E>) -> Result<Vec<u8>, Refused> {
 
 async fn append(State(node): State<RaftNode>, headers: HeaderMap, bytes: Bytes) -> Result<Vec<u8>, Refused> {
     let time = headers.get(wire::CLOCK_HEADER).and_then(|time| time.to_str().ok());
-    if time.is_some() {
-        node.replica().leader_sends_its_time();
-    }
     let response = node.raft().append_entries(body(&bytes)?).await.map(AppendResponse::from);
     let is_accepted = !matches!(response, Err(_) | Ok(AppendResponse::HigherVote(_)));
     if is_accepted {

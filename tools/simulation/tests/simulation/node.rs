@@ -69,7 +69,7 @@ impl Node {
             archive: InMemory::default(),
             applied: 0,
             saved: Default::default(),
-            kitchen_clock: clock_at_start(0, clock.at(0)),
+            kitchen_clock: ReplicatedClock::at_start(0, clock.at(0)),
             leading_term: None,
             acked_at: 0,
             connections: vec![None; brokers],
@@ -214,7 +214,7 @@ impl Simulation {
             Ok(kitchen) => it.kitchen = kitchen,
             Err(bad) => return self.fail(bad.to_string()),
         }
-        it.kitchen_clock = clock_at_start(it.kitchen.now(), mono);
+        it.kitchen_clock = ReplicatedClock::at_start(it.kitchen.now(), mono);
         let process = it.process;
         for broker in 0..self.brokers.len() {
             let at = self.now + self.chance.between(10, 100);
@@ -246,13 +246,6 @@ impl Simulation {
         let it = &mut self.nodes[node];
         it.saved = (it.kitchen.clone(), it.archive.clone(), it.applied);
     }
-}
-
-/// Creates a replica's clock. The clock is configured to expect that the leader's messages carry the current time.
-fn clock_at_start(at: Millis, mono: Millis) -> ReplicatedClock {
-    let mut clock = ReplicatedClock::at_start(at, mono);
-    clock.leader_sends_its_time();
-    clock
 }
 
 /// Returns true if the entry was timestamped by the node in charge. `raft::state_machine` uses the same rule.
