@@ -55,7 +55,7 @@ macro_rules! settings {
         pub struct AllSettings {
             $($(#[$about])* pub $name: $type,)*
             /// Ovens that admit one arm at a time, even if they are conveyors, or in `multi_door_ovens`. Omitted while the list is empty.
-            /// An update without this setting keeps the list, so send `[]` to clear it. Requires rules version 10.
+            /// An update without this setting keeps the list, so send `[]` to clear it.
             #[serde(default, skip_serializing_if = "Option::is_none")]
             #[schema(value_type = Vec<Id>, max_items = 1_000, required = false)]
             pub one_door_ovens: Option<BTreeSet<DeviceId>>,
@@ -65,7 +65,7 @@ macro_rules! settings {
             #[schema(value_type = Vec<Id>, max_items = 1_000, required = false)]
             pub multi_door_ovens: Option<BTreeSet<DeviceId>>,
             /// True if a fence keeps people out. Arms then need no all-clear, and staff must claim an incident before they reach in. Omitted
-            /// while false. An update without this setting keeps it. Requires rules version 11.
+            /// while false. An update without this setting keeps it.
             #[serde(default, skip_serializing_if = "Option::is_none")]
             #[schema(value_type = bool, required = false)]
             pub guarded_cell: Option<bool>,
@@ -75,7 +75,7 @@ macro_rules! settings {
             #[schema(value_type = bool, required = false)]
             pub guard_declared: Option<bool>,
             /// Host of a ZPL printer that prints each packed pizza's label, with an optional port. Omitted while there is none. An update
-            /// without this setting keeps it, so send an empty text to remove it. Requires rules version 11.
+            /// without this setting keeps it, so send an empty text to remove it.
             #[serde(default, skip_serializing_if = "Option::is_none")]
             #[schema(value_type = String, max_length = 259, required = false)]
             pub label_printer: Option<String>,
@@ -139,9 +139,9 @@ settings! {
     /// How long a kitchen that is out of order waits before it returns unstarted orders to the backend, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     return_after_ms: Millis,
-    /// Number of closed orders to keep: at least 100, or 0 to keep all. Non-zero values require rules version 2.
+    /// Number of closed orders to keep: at least 100, or 0 to keep all.
     archive_orders_max: u32,
-    /// Number of food-safety records to keep: at least 100, or 0 to keep all. Non-zero values require rules version 2.
+    /// Number of food-safety records to keep: at least 100, or 0 to keep all.
     food_safety_records_max: u32,
     /// Length of a start lease, in milliseconds. Without a valid lease, devices start no new tasks.
     #[schema(value_type = u64, minimum = 1, maximum = 60_000)]
@@ -169,11 +169,11 @@ settings! {
     /// How much spare capacity to reserve in case an after-oven robot fails. `off` reserves none. `shelf` reserves enough to take all
     /// pizzas out of the ovens in time, putting them on a shelf if necessary. `strict` reserves enough to pack them as well. `priced`
     /// weighs the cost of burnt pizzas (`burn_price`) against the output that is lost by reserving capacity, based on the observed failure
-    /// rate. `priced` requires rules version 6.
+    /// rate.
     #[schema(value_type = NMinusOneWord)]
     n_minus_one: NMinusOne,
     /// Cost of one burnt pizza, measured in pizzas of lost output. The kitchen gives up at most this much output to avoid burning one
-    /// pizza. The `shelf` and `strict` policies always use the maximum value. Non-default values require rules version 6.
+    /// pizza. The `shelf` and `strict` policies always use the maximum value.
     #[serde(default = "get_default_burn_price")]
     #[schema(minimum = 1, maximum = 1_000)]
     burn_price: u32,
@@ -201,16 +201,15 @@ settings! {
     #[schema(minimum = 1, maximum = 1_000)]
     remakes_max: u16,
     /// How late an order may be before staff must confirm that it is still wanted, in milliseconds. 0 never asks. Omitted while it has
-    /// its default of two hours. Other values require rules version 8.
+    /// its default of two hours.
     #[serde(default = "get_default_overdue_ms", skip_serializing_if = "is_default_overdue_ms")]
     #[schema(value_type = u64, maximum = 2_592_000_000_u64)]
     overdue_ms: Millis,
     /// How long an oven may stay too cold before an incident is raised, in milliseconds. Omitted while it has its default of 45 minutes.
-    /// Other values require rules version 8.
     #[serde(default = "get_default_preheat_ms", skip_serializing_if = "is_default_preheat_ms")]
     #[schema(value_type = u64, minimum = 1, maximum = 86_400_000)]
     preheat_ms: Millis,
-    /// Time in use after which a robot must be cleaned, in milliseconds. Omitted while it is 0, which never asks. Requires rules version 8.
+    /// Time in use after which a robot must be cleaned, in milliseconds. Omitted while it is 0, which never asks.
     #[serde(default, skip_serializing_if = "is_zero")]
     #[schema(value_type = u64, maximum = 2_592_000_000_u64)]
     robot_cleaning_ms: Millis,

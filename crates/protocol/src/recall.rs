@@ -40,7 +40,7 @@ pub struct RecallPage {
 pub struct RecalledOrder {
     pub order: Id,
     pub assignment: u64,
-    /// The assignment's receipt. Omitted if it had none, or arrived before rules version 8.
+    /// The assignment's receipt. Omitted if the kitchen has stored none.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub receipt: String,
     pub status: Progress,

@@ -138,7 +138,7 @@ pub enum Job {
     InspectFinish,
     /// Throw the pizza away.
     Discard,
-    /// Take the prepared pizza from a station or a topping line. Since rules version 8.
+    /// Take the prepared pizza from a station or a topping line.
     Pick,
 }
 
@@ -256,10 +256,10 @@ pub struct TaskReport {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub temp_dc: Option<i32>,
     /// How long ago the task started, and how long ago it ended. If None, both events are assumed to have happened at the time of the
-    /// report. Added in rules version 3.
+    /// report.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ages: Option<Ages>,
-    /// The photo of an inspection. Added in rules version 8.
+    /// The photo of an inspection.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub photo: Option<crate::Photo>,
 }
@@ -296,13 +296,13 @@ pub struct Report {
     pub results: Vec<(InstructionId, CommandResult)>,
     /// Active error codes (OVERDUE, OVER_TEMPERATURE, …).
     pub errors: Vec<String>,
-    /// Pizzas listed in an oven's OVERDUE errors. Added in rules version 3.
+    /// Pizzas listed in an oven's OVERDUE errors.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overdue: Vec<PizzaId>,
-    /// Fill levels of the device's hoppers. Added in rules version 6.
+    /// Fill levels of the device's hoppers.
     #[serde(default, skip_serializing_if = "Amounts::is_empty")]
     pub hoppers: Amounts,
-    /// Temperature of an oven's chamber, in degrees Celsius. Added in rules version 8.
+    /// Temperature of an oven's chamber, in degrees Celsius.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub chamber_c: Option<i32>,
 }

@@ -53,7 +53,7 @@ impl RecipeSize {
     }
 }
 
-/// A size in which a recipe can be ordered. Its own times and a negative surcharge require rules version 8.
+/// A size in which a recipe can be ordered.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Fields {

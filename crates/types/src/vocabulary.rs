@@ -22,7 +22,7 @@ pub enum DeviceKind {
     /// A person with a tablet, who can do a robot's work.
     #[serde(rename = "human")]
     Human,
-    /// One arm that works on both sides of the ovens. Since rules version 8.
+    /// One arm that works on both sides of the ovens.
     #[serde(rename = "robot.both")]
     Both,
 }

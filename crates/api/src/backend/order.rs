@@ -17,7 +17,7 @@ use crate::fields::{Extensible, Keyword};
 pub struct OrderView {
     /// ID chosen by the client.
     pub id: String,
-    /// The kitchen's short number for the order. Omitted until a kitchen with rules version 8 has accepted it.
+    /// The kitchen's short number for the order. Omitted until a kitchen has accepted it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub daily_number: Option<u32>,
     /// The shop's own short number, such as `7`. Staff call it out instead of `daily_number`. It need not be unique.

@@ -49,7 +49,7 @@ pub struct KitchenSummary {
     /// The level of the kitchen's headline. It is higher if the backend knows of a problem that the kitchen can't see.
     #[schema(value_type = Level)]
     pub level: Extensible<Level>,
-    /// The first sentences of the headline that the kitchen's staff see. Empty if the kitchen can't be reached, or runs an older release.
+    /// The first sentences of the headline that the kitchen's staff see. Empty if the kitchen can't be reached.
     pub messages: Vec<Sentence>,
     /// Time when the next order is expected to be ready, if the headline mentions it.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -63,7 +63,7 @@ pub struct KitchenSummary {
     pub open_escalations: u64,
     /// Release of the kitchen's software. Empty before the first report.
     pub version: String,
-    /// Rules version. Null for a release before 0.3.0.
+    /// Rules version. Null if the kitchen has not reported it.
     pub rules: Option<u32>,
     /// Configuration version that the kitchen is using.
     pub configuration: u64,
@@ -83,7 +83,7 @@ pub struct Figures {
     pub pizzas_discarded: u64,
     /// Share of the finished orders that were on time, in thousandths. Null if there were none.
     pub punctual_permille: Option<u64>,
-    /// Share of the started pizzas that were discarded, in thousandths. Null if there were none, or if a release before 0.4.0 counted them.
+    /// Share of the started pizzas that were discarded, in thousandths. Null if there were none, or if the kitchen's count included other pizzas.
     pub waste_permille: Option<u64>,
 }
 
@@ -108,7 +108,7 @@ impl ComparedPage {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct KitchenResults {
-    /// Value of the ready orders in minor units, by currency. Null for a kitchen before rules version 10.
+    /// Value of the ready orders in minor units, by currency. Null if the kitchen has not reported it.
     pub sales: Option<BTreeMap<String, u64>>,
     /// The time from which `sales` counts (RFC 3339, UTC). Null if it covers the whole period.
     pub sales_since: Option<String>,

@@ -14,7 +14,7 @@ pub struct ClusterView {
     pub kitchen: String,
     /// Software version of the replica that served the request.
     pub version: String,
-    /// Rules version in use across the cluster. It is raised as soon as all members support a newer one.
+    /// Rules version in use across the cluster. It rises when an upgrade is finished.
     pub rules: u32,
     /// Node ID of the replica that served the request.
     pub seen_by: u64,
@@ -65,7 +65,7 @@ pub struct MemberView {
     pub peer: String,
     /// Newest rules version that the node supports. Null if unknown.
     pub rules: Option<u32>,
-    /// Release that the node runs. Null if unknown, or older than 0.3.0.
+    /// Release that the node runs. Null if unknown.
     pub version: Option<String>,
     /// Log index of the last entry that the member has stored. Only known to the leader.
     pub stored: Option<u64>,

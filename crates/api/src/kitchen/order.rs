@@ -21,7 +21,7 @@ pub struct OrderView {
     /// Order number: the log index of the entry that accepted the order. Later orders have higher numbers.
     #[schema(value_type = u64)]
     pub number: Option<u64>,
-    /// The kitchen's short number for the order. It starts again at 1 with each business day. Omitted before rules version 8.
+    /// The kitchen's short number for the order. It starts again at 1 with each business day. Omitted if the order has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub daily_number: Option<u32>,
     /// The shop's own short number, such as `7`. Staff call it out instead of `daily_number`. It need not be unique.

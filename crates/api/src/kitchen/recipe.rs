@@ -84,11 +84,10 @@ pub struct RecipeBody {
     /// Price shown on the menu.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price: Option<Price>,
-    /// Oven temperatures at which the pizza may be baked. A bake outside this range has failed. Default: 120 °C or more. Requires rules
-    /// version 8.
+    /// Oven temperatures at which the pizza may be baked. A bake outside this range has failed. Default: 120 °C or more.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bake_temp_c: Option<TemperatureRange>,
-    /// Default: `pizza`. A side that omits `uses` is counted under its own ID. This field and the next two require rules version 8.
+    /// Default: `pizza`. A side that omits `uses` is counted under its own ID.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kind: Option<DishKind>,
     /// Heading under which the menu lists the dish.
@@ -109,7 +108,7 @@ pub struct RecipeBody {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub option_allergen_details: BTreeMap<OptionId, AllergenDetails>,
     /// The allergens that the plain dish is free of. Any other that it does not list is unknown. If null, a list that is not empty covers
-    /// the law. Default: unchanged if `allergens` is, and otherwise the law's. This field and the next two require rules version 11.
+    /// the law. Default: unchanged if `allergens` is, and otherwise the law's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Vec<AllergenId>>)]
     pub free_of: Option<Option<Allergens>>,

@@ -43,7 +43,7 @@ pub struct KitchenReport {
     /// The latest 100 wasted pizzas, failed orders and late hand-outs, newest first.
     pub mishaps: Vec<Mishap>,
     pub devices: Vec<DeviceFigures>,
-    /// Changes of leader, outages and stops, oldest first. Null for a period before release 0.4.0.
+    /// Changes of leader, outages and stops, oldest first. Null for a period in which they were not recorded.
     pub interruptions: Option<Vec<Interruption>>,
     /// Devices that have become slower, or fail more often.
     pub findings: Vec<DeviceFinding>,

@@ -32,7 +32,7 @@ pub struct KitchenView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub demo_url: Option<String>,
-    /// Random ID that distinguishes this cluster from others with the same kitchen name. Null before rules version 5.
+    /// Random ID that distinguishes this cluster from others with the same kitchen name. Null until a leader has chosen it.
     pub cluster_id: Option<String>,
     /// Human-readable status: the kitchen's state, followed in parentheses by any stages that have a problem.
     pub status: String,

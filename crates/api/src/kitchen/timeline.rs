@@ -15,7 +15,7 @@ pub struct OrderTimeline {
     pub daily_number: Option<u32>,
     /// Status of the order.
     pub status: String,
-    /// False if the order is older than release 0.4.0. Devices' words, decisions and interruptions were not kept then.
+    /// False if the devices' words, decisions and interruptions were not recorded for this order.
     pub is_complete: bool,
     /// The entries, oldest first.
     pub items: Vec<TimelineEntry>,

@@ -40,7 +40,7 @@ pub struct BackupsView {
 pub struct NodeUpkeepView {
     /// Node ID.
     pub node: u64,
-    /// False if the node has not reported lately, or runs a release before 0.5.0. Its other fields may then be old or empty.
+    /// False if the node has not reported lately. Its other fields may then be old or empty.
     pub responds: bool,
     /// True if it is a witness.
     pub witness: bool,

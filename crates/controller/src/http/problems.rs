@@ -142,8 +142,6 @@ problems! {
     OutcomeUnknown = 503 "outcome-unknown" "Outcome unknown",
     /// The request took too long, or the replica was handling too many large request bodies.
     TimeLimit = 503 "time-limit" "Request timed out",
-    /// No other replica took over leadership in time.
-    TransferFailed = 503 "transfer-failed" "Leadership transfer failed",
     /// The new replica has not caught up yet. Retry the request.
     CatchingUp = 503 "catching-up" "Replica is catching up",
     /// This replica has reached its limit for open event streams.

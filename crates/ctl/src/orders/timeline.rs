@@ -8,8 +8,7 @@ use crate::output::table::table;
 use crate::output::time::time;
 use crate::{Failure, Out, Session, text};
 
-const INCOMPLETE: &str =
-    "This order is older than release 0.4.0, which began to keep devices' words, decisions and interruptions.\n";
+const INCOMPLETE: &str = "The devices' words, decisions and interruptions were not recorded for this order.\n";
 
 pub(crate) async fn run(session: &Session, id: &str, out: Out<'_>) -> Result<(), Failure> {
     let answer = session.client.get(&format!("{}/timeline", path(id))).await?;

@@ -29,7 +29,6 @@ pub struct Allergy {
     pub avoid: Allergens,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub accepted: Vec<Acceptance>,
-    /// This field and those below require rules version 11.
     #[serde(skip_serializing_if = "Exemptions::is_unused")]
     pub exemptions: Exemptions,
     /// The guest's words that may be about an allergy, until a person has read them.

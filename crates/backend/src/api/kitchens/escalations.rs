@@ -23,7 +23,7 @@ use crate::api::views::{EscalationView, describe_escalation};
 /// Maximum number of escalations returned.
 const LIMIT: usize = 200;
 
-/// Query parameters, such as `?kitchen=k1&open=true`. Others are ignored, as they were by earlier releases.
+/// Query parameters, such as `?kitchen=k1&open=true`. Others are ignored.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct EscalationQuery {

@@ -18,7 +18,7 @@ use crate::Backend;
 use crate::orders::new_order::Place;
 use brigade_api::backend::menu::MenuView;
 
-/// Query parameters `?kitchen=ID` or `?lat=52.52&lon=13.4`. Others are ignored, as they were by earlier releases.
+/// Query parameters `?kitchen=ID` or `?lat=52.52&lon=13.4`. Others are ignored.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct MenuQuery {

@@ -135,7 +135,7 @@ fn list_step_times(device: &DeviceFigures) -> impl Iterator<Item = [String; 5]> 
 
 fn describe_interruptions(report: &KitchenReport) -> String {
     let Some(interruptions) = &report.interruptions else {
-        return "Interruptions were not recorded before release 0.4.0.\n".to_owned();
+        return "Interruptions were not recorded in this period.\n".to_owned();
     };
     let is_harmless =
         |it: &&Interruption| it.message.key == "interruption.failover" && it.late_orders + it.wasted_pizzas == 0;

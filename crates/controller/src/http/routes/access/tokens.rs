@@ -87,7 +87,7 @@ pub(crate) async fn list(State(api): State<Api>, Query(q): Query<Plain>) -> Resu
         (status = 200, body = AddedView, description = "The token already exists."),
     ),
     extensions(("x-problems" = json!([
-        Kind::MissingIdempotencyKey, Kind::BadId, Kind::RulesTooOld, Kind::IdempotencyKeyReused,
+        Kind::MissingIdempotencyKey, Kind::BadId, Kind::IdempotencyKeyReused,
     ]))),
 )]
 pub(crate) async fn add(

@@ -52,7 +52,7 @@ pub(crate) async fn list(State(api): State<Api>) -> Result<Answer<Webhooks>, Pro
         (status = 201, body = WebhookView, description = "A secret was generated. Only this response contains it."),
         (status = 200, body = WebhookView, description = "The webhook's secret is unchanged."),
     ),
-    extensions(("x-problems" = json!([Kind::WebhookTarget, Kind::UnknownWebhook, Kind::RulesTooOld]))),
+    extensions(("x-problems" = json!([Kind::WebhookTarget, Kind::UnknownWebhook]))),
 )]
 pub(crate) async fn put(
     State(api): State<Api>,
@@ -81,7 +81,7 @@ pub(crate) async fn put(
     tag = "webhooks",
     params(("id" = IdText, Path, description = "Webhook ID.")),
     responses((status = 200, body = WebhookView)),
-    extensions(("x-problems" = json!([Kind::UnknownWebhook, Kind::RulesTooOld]))),
+    extensions(("x-problems" = json!([Kind::UnknownWebhook]))),
 )]
 pub(crate) async fn remove(
     State(api): State<Api>,
@@ -132,7 +132,7 @@ pub(crate) async fn list_deliveries(
     params(("id" = IdText, Path, description = "Webhook ID.")),
     request_body(content = Option<RedeliveryBody>),
     responses((status = 200, body = WebhookView)),
-    extensions(("x-problems" = json!([Kind::UnknownWebhook, Kind::UnknownDelivery, Kind::RulesTooOld]))),
+    extensions(("x-problems" = json!([Kind::UnknownWebhook, Kind::UnknownDelivery]))),
 )]
 pub(crate) async fn redeliver(
     State(api): State<Api>,

@@ -119,7 +119,7 @@ fn tenure(api: &Api) -> TenureView {
     tag = "cluster",
     request_body = Option<TransferBody>,
     responses((status = 200, body = TransferView)),
-    extensions(("x-problems" = json!([Kind::NoSuchVoter, Kind::NobodyElse, Kind::TransferFailed]))),
+    extensions(("x-problems" = json!([Kind::NoSuchVoter, Kind::NobodyElse]))),
 )]
 pub(crate) async fn transfer(
     State(api): State<Api>,

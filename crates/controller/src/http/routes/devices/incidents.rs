@@ -95,7 +95,7 @@ pub(crate) async fn decide(
     params(("id" = u64, Path, description = "Incident ID.")),
     request_body = Option<Word>,
     responses((status = 200, body = IncidentView)),
-    extensions(("x-problems" = json!([Kind::UnknownIncident, Kind::RulesTooOld]))),
+    extensions(("x-problems" = json!([Kind::UnknownIncident]))),
 )]
 pub(crate) async fn claim(
     State(api): State<Api>,

@@ -93,7 +93,7 @@ macro_rules! directives {
             params(("id" = IdText, Path, description = "Device ID.")),
             request_body = Option<$body>,
             responses((status = 200, body = DeviceView)),
-            extensions(("x-problems" = json!([Kind::UnknownDevice, Kind::DeviceState, Kind::RulesTooOld $(, Kind::$problem)?]))),
+            extensions(("x-problems" = json!([Kind::UnknownDevice, Kind::DeviceState $(, Kind::$problem)?]))),
         )]
         pub(crate) async fn $name(
             State(api): State<Api>,
@@ -161,7 +161,7 @@ async fn direct(
     params(("id" = IdText, Path, description = "Device ID.")),
     request_body = Option<Word>,
     responses((status = 200, body = DeviceView)),
-    extensions(("x-problems" = json!([Kind::UnknownDevice, Kind::RulesTooOld]))),
+    extensions(("x-problems" = json!([Kind::UnknownDevice]))),
 )]
 pub(crate) async fn confirm_cleaning(
     State(api): State<Api>,

@@ -9,7 +9,7 @@ use brigade_net::clock::wall_ms;
 use crate::http::access::Caller;
 use crate::http::answer::Answer;
 use crate::http::extract::{Json, MaybeJson, Plain, Query};
-use crate::http::problems::{Kind, Problem};
+use crate::http::problems::Problem;
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
 
@@ -46,7 +46,6 @@ pub(crate) async fn show(
     tag = "kitchen",
     request_body = HoursBody,
     responses((status = 200, body = HoursView)),
-    extensions(("x-problems" = json!([Kind::RulesTooOld]))),
 )]
 pub(crate) async fn put(
     State(api): State<Api>,
@@ -66,7 +65,6 @@ pub(crate) async fn put(
     tag = "kitchen",
     request_body = Option<Word>,
     responses((status = 200, body = HoursView)),
-    extensions(("x-problems" = json!([Kind::RulesTooOld]))),
 )]
 pub(crate) async fn remove(
     State(api): State<Api>,

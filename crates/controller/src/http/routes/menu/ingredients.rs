@@ -45,7 +45,7 @@ pub(crate) async fn list(State(api): State<Api>, Query(query): Query<Plain>) -> 
     params(("id" = IdText, Path, description = "Ingredient ID.")),
     request_body = CountBody,
     responses((status = 200, body = Items<IngredientView>)),
-    extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld]))),
+    extensions(("x-problems" = json!([Kind::NotOnMenu]))),
 )]
 pub(crate) async fn count(
     State(api): State<Api>,
@@ -65,7 +65,7 @@ pub(crate) async fn count(
     tag = "menu",
     request_body = CountsBody,
     responses((status = 200, body = Items<IngredientView>)),
-    extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld]))),
+    extensions(("x-problems" = json!([Kind::NotOnMenu]))),
 )]
 pub(crate) async fn count_all(
     State(api): State<Api>,
@@ -93,7 +93,7 @@ pub(crate) async fn count_all(
     tag = "menu",
     params(("id" = IdText, Path, description = "Ingredient ID.")),
     responses((status = 200, body = Items<IngredientView>)),
-    extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld]))),
+    extensions(("x-problems" = json!([Kind::NotOnMenu]))),
 )]
 pub(crate) async fn forget(
     State(api): State<Api>,
@@ -112,7 +112,7 @@ pub(crate) async fn forget(
     params(("id" = IdText, Path, description = "Ingredient ID.")),
     request_body = DeliveryBody,
     responses((status = 200, body = Items<IngredientView>)),
-    extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld, Kind::IdempotencyKeyReused]))),
+    extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::IdempotencyKeyReused]))),
 )]
 pub(crate) async fn deliver(
     State(api): State<Api>,

@@ -45,7 +45,7 @@ pub(crate) async fn show(State(api): State<Api>, Query(query): Query<Plain>) -> 
     tag = "menu",
     request_body = SoldOutBody,
     responses((status = 200, body = MenuView)),
-    extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld]))),
+    extensions(("x-problems" = json!([Kind::NotOnMenu]))),
 )]
 pub(crate) async fn mark_sold_out(
     State(api): State<Api>,
@@ -71,7 +71,7 @@ pub(crate) async fn mark_sold_out(
     tag = "menu",
     request_body = AvailableBody,
     responses((status = 200, body = MenuView)),
-    extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld]))),
+    extensions(("x-problems" = json!([Kind::NotOnMenu]))),
 )]
 pub(crate) async fn mark_available(
     State(api): State<Api>,
@@ -93,7 +93,7 @@ pub(crate) async fn mark_available(
     params(("id" = IdText, Path, description = "Recipe ID.")),
     request_body = Option<Word>,
     responses((status = 200, body = MenuView)),
-    extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld]))),
+    extensions(("x-problems" = json!([Kind::NotOnMenu]))),
 )]
 pub(crate) async fn remove_recipe(
     State(api): State<Api>,

@@ -33,7 +33,7 @@ use crate::http::views::order::{OrderView, describe_open_order};
     responses((status = 200, body = OrderView, description = "The order now matches the request.")),
     extensions(("x-problems" = json!([
         Kind::UnknownOrder, Kind::OrderState, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::KitchenClosed,
-        Kind::CapacityExceeded, Kind::KitchenDraining, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage, Kind::AllergenConflict,
+        Kind::CapacityExceeded, Kind::KitchenDraining, Kind::TimeLimit, Kind::Storage, Kind::AllergenConflict,
     ]))),
 )]
 pub(crate) async fn edit(
@@ -83,7 +83,7 @@ pub(crate) async fn edit(
     responses((status = 200, body = OrderView, description = "The order's items now match the request.")),
     extensions(("x-problems" = json!([
         Kind::UnknownOrder, Kind::OrderState, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut,
-        Kind::CapacityExceeded, Kind::KitchenDraining, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage, Kind::AllergenConflict,
+        Kind::CapacityExceeded, Kind::KitchenDraining, Kind::TimeLimit, Kind::Storage, Kind::AllergenConflict,
     ]))),
 )]
 pub(crate) async fn replace_items(
@@ -109,7 +109,7 @@ pub(crate) async fn replace_items(
     request_body = Option<Word>,
     responses((status = 200, body = OrderView, description = "The order without this pizza.")),
     extensions(("x-problems" = json!([
-        Kind::UnknownPizza, Kind::OrderState, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage,
+        Kind::UnknownPizza, Kind::OrderState, Kind::TimeLimit, Kind::Storage,
     ]))),
 )]
 pub(crate) async fn cancel_pizza(
@@ -134,7 +134,7 @@ pub(crate) async fn cancel_pizza(
     request_body = Option<Word>,
     responses((status = 200, body = OrderView, description = "The order is ready to be handed out.")),
     extensions(("x-problems" = json!([
-        Kind::UnknownOrder, Kind::OrderState, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage,
+        Kind::UnknownOrder, Kind::OrderState, Kind::TimeLimit, Kind::Storage,
     ]))),
 )]
 pub(crate) async fn undo_collection(

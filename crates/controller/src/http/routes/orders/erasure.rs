@@ -25,7 +25,7 @@ use crate::http::views::order::{OrderView, describe_open_order};
     request_body = Option<Word>,
     responses((status = 200, body = OrderView, description = "The order without its guest.")),
     extensions(("x-problems" = json!([
-        Kind::UnknownOrder, Kind::OrderState, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage,
+        Kind::UnknownOrder, Kind::OrderState, Kind::TimeLimit, Kind::Storage,
     ]))),
 )]
 pub(crate) async fn erase(

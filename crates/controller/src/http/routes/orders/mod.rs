@@ -110,7 +110,7 @@ pub(in crate::http) fn check_items(items: &[Item], note: &str) -> Result<(), Pro
     extensions(("x-problems" = json!([
         Kind::UnknownRecipe, Kind::IdempotencyKeyReused, Kind::CapacityExceeded, Kind::KitchenDraining,
         Kind::TimeLimit, Kind::Storage, Kind::StorageLow,
-        Kind::UnknownOption, Kind::SoldOut, Kind::RulesTooOld,
+        Kind::UnknownOption, Kind::SoldOut,
         Kind::OrderEnded, Kind::KitchenClosed, Kind::AllergenConflict,
     ]))),
 )]
@@ -175,7 +175,7 @@ pub(crate) async fn place(
     extensions(("x-problems" = json!([
         Kind::MissingIdempotencyKey, Kind::BadId, Kind::UnknownRecipe, Kind::IdempotencyKeyReused,
         Kind::CapacityExceeded, Kind::KitchenDraining, Kind::TimeLimit, Kind::Storage, Kind::StorageLow,
-        Kind::UnknownOption, Kind::SoldOut, Kind::RulesTooOld,
+        Kind::UnknownOption, Kind::SoldOut,
         Kind::OrderEnded, Kind::KitchenClosed, Kind::AllergenConflict,
     ]))),
 )]

@@ -87,7 +87,7 @@ pub(crate) async fn remake(
     params(PizzaPath),
     request_body = RemakeBody,
     responses((status = 200, body = OrderView, description = "The order without the pizza.")),
-    extensions(("x-problems" = json!([Kind::UnknownPizza, Kind::NothingToRemake, Kind::OrderState, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage]))),
+    extensions(("x-problems" = json!([Kind::UnknownPizza, Kind::NothingToRemake, Kind::OrderState, Kind::TimeLimit, Kind::Storage]))),
 )]
 pub(crate) async fn write_off(
     State(api): State<Api>,

@@ -42,7 +42,7 @@ pub(crate) async fn show(State(api): State<Api>, Query(q): Query<Plain>) -> Resu
     tag = "backend",
     request_body = ConnectBody,
     responses((status = 200, body = ConnectionView)),
-    extensions(("x-problems" = json!([Kind::BackendRefused, Kind::ConfiguredByHand, Kind::RulesTooOld]))),
+    extensions(("x-problems" = json!([Kind::BackendRefused, Kind::ConfiguredByHand]))),
 )]
 pub(crate) async fn connect(
     State(api): State<Api>,
@@ -68,7 +68,7 @@ pub(crate) async fn connect(
     operation_id = "disconnect_backend",
     tag = "backend",
     responses((status = 200, body = ConnectionView)),
-    extensions(("x-problems" = json!([Kind::ConfiguredByHand, Kind::RulesTooOld]))),
+    extensions(("x-problems" = json!([Kind::ConfiguredByHand]))),
 )]
 pub(crate) async fn disconnect(
     State(api): State<Api>,

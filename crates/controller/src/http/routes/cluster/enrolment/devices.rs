@@ -132,7 +132,7 @@ fn tell_keys(api: &Api, device: DeviceId, headers: &HeaderMap) -> PairingView {
     tag = "devices",
     params(("id" = IdText, Path, description = "Device ID.")),
     responses((status = 200, body = RemovedView)),
-    extensions(("x-problems" = json!([Kind::UnknownDevice, Kind::RulesTooOld]))),
+    extensions(("x-problems" = json!([Kind::UnknownDevice]))),
 )]
 pub(crate) async fn unpair(
     State(api): State<Api>,

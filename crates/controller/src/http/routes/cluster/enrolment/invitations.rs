@@ -59,7 +59,7 @@ pub(crate) async fn list(
         (status = 200, body = InvitedView, description = "The invitation already exists."),
     ),
     extensions(("x-problems" = json!([
-        Kind::MissingIdempotencyKey, Kind::BadId, Kind::RulesTooOld, Kind::IdempotencyKeyReused, Kind::ConfiguredByHand,
+        Kind::MissingIdempotencyKey, Kind::BadId, Kind::IdempotencyKeyReused, Kind::ConfiguredByHand,
     ]))),
 )]
 pub(crate) async fn add(
@@ -92,7 +92,7 @@ pub(crate) async fn add(
     tag = "access",
     params(("id" = IdText, Path, description = "Invitation ID.")),
     responses((status = 200, body = InvitationView)),
-    extensions(("x-problems" = json!([Kind::UnknownInvitation, Kind::RulesTooOld]))),
+    extensions(("x-problems" = json!([Kind::UnknownInvitation]))),
 )]
 pub(crate) async fn revoke(
     State(api): State<Api>,
