@@ -3,6 +3,14 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+/// Says what to do about a node that the others refuse. `rules` is the newest rules version that it supports.
+pub fn describe_old_release(node: u64, release: Option<&str>, rules: u32) -> String {
+    let release = release.map_or("a release".to_owned(), |release| format!("release {release}"));
+    format!(
+        "node {node} runs {release} with rules version {rules}, which is too old: install the other nodes' release there, and restart it"
+    )
+}
+
 /// When a node restarts with a newly installed program. With any of these, the rules switch only by a decision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]

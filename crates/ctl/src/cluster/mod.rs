@@ -251,6 +251,7 @@ fn show(c: &ClusterView) -> String {
     ]);
     let role = |m: &MemberView| match &m.sideline {
         Some(sideline) => format!("{} ({sideline})", text(&m.role)),
+        None if upgrade::explain_old_release(c, m).is_some() => format!("{} (release too old)", text(&m.role)),
         None => text(&m.role),
     };
     let row = |m: &MemberView| {

@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use brigade_api::Message;
-use brigade_api::kitchen::upgrade::{NodeUpgradeView, UpgradeView};
+use brigade_api::kitchen::upgrade::{NodeUpgradeView, UpgradeView, describe_old_release};
 use brigade_kitchen::{Kitchen, Millis, NodeId, Rules};
 
 use super::{Member, Upkeep};
@@ -89,7 +89,9 @@ impl Upkeep {
             let mut view = NodeUpgradeView::default();
             view.node = node;
             view.version = self.node.find_release(node);
-            if !is_responding {
+            if let Some(why) = self.explain_old_release(node) {
+                view.waits_for = Some(why);
+            } else if !is_responding {
                 view.waits_for = Some("the node does not answer".to_owned());
             } else if let Some(installed) = report.upgrade.installed {
                 view.installed = installed.release;
@@ -107,6 +109,12 @@ impl Upkeep {
         view.kept_backup = self.upgrade.switch.lock().kept_backup.as_ref().map(|path| path.display().to_string());
         view.nodes = self.list_members().into_iter().map(describe_node).collect();
         view
+    }
+
+    /// Returns the cure if this node refuses `member` for its age. Such a member would otherwise seem to be down.
+    fn explain_old_release(&self, member: NodeId) -> Option<String> {
+        let rules = self.node.watch_rules().borrow().get(&member).copied().filter(|rules| *rules < Rules::OLDEST)?;
+        Some(describe_old_release(member, self.node.find_release(member).as_deref(), rules.0))
     }
 
     pub(super) fn list_upgrade_problems(&self, members: &[Member]) -> Vec<Message> {

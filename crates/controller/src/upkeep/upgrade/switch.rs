@@ -62,6 +62,9 @@ impl Upkeep {
         let wait = |why: String| Err(Obstacle(why));
         let members = self.list_members();
         for Member { node, is_responding, report, .. } in &members {
+            if let Some(why) = self.explain_old_release(*node) {
+                return wait(why);
+            }
             let is_old = heard.get(node).is_none_or(|rules| *rules <= current);
             match report.settings.contains_key(RULES_MAX) {
                 _ if !is_responding => return wait(format!("node {node} does not report: start it, or replace it")),

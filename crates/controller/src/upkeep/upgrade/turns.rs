@@ -52,6 +52,8 @@ struct Standing {
     /// True if the installed program has not passed its check.
     is_unproven: bool,
     release: Option<String>,
+    /// The cure, if the node's release is too old.
+    old_release: Option<String>,
 }
 
 /// Returns what the request must wait for.
@@ -68,6 +70,8 @@ fn find_obstacle(scene: &Scene, record: &Record, request: &TurnRequest) -> Optio
             "node {} would start a program that has not passed its check: see brigade ctl upgrade",
             request.node
         ))
+    } else if let Some(why) = others().find_map(|other| other.old_release.clone()) {
+        Some(why)
     } else if let Some(other) = others().find(|other| !other.is_steady) {
         Some(format!("node {} is down or behind, or has been healthy for less than 20 s", other.node))
     } else if record.turn.is_some() {
@@ -135,6 +139,7 @@ impl Upkeep {
             has_installed: report.upgrade.installed.is_some(),
             is_unproven: report.upgrade.installed.is_some_and(|program| program.release.is_none()),
             release: self.node.find_release(node),
+            old_release: self.explain_old_release(node),
         };
         let wall = self.node.agreed_wall_ms();
         Scene {
@@ -208,6 +213,7 @@ mod tests {
             has_installed: true,
             is_unproven: false,
             release: Some(OLD.to_owned()),
+            old_release: None,
         };
         let members = [1, 2, 3].map(stand).into();
         let scene = Scene { leader: 1, members, voters: 3, has_spare: true, is_closed: false, is_idle: false };
@@ -258,5 +264,15 @@ mod tests {
         let small = Scene { members: scene.members[..2].to_vec(), voters: 2, has_spare: false, ..scene };
         assert_eq!(count(small.clone(), &record), 0);
         assert_eq!(count(Scene { is_idle: true, ..small }, &record), 2);
+    }
+
+    #[test]
+    fn refused_node_is_named_as_too_old_and_not_as_down() {
+        let (mut scene, record) = open_kitchen();
+        scene.members[2].is_steady = false;
+        scene.members[2].old_release = Some("node 3 is too old".to_owned());
+        let ask = |node| find_obstacle(&scene, &record, &TurnRequest { node, process: None, release: None });
+        assert_eq!(ask(2).as_deref(), Some("node 3 is too old"));
+        assert_eq!(ask(3), None);
     }
 }

@@ -1,19 +1,25 @@
 //! Tells an operator which node to upgrade next, and whether it may be restarted now. Followers go first, so that leadership changes once.
 
 use brigade_api::kitchen::cluster::{ClusterView, MemberView};
+use brigade_api::kitchen::upgrade::describe_old_release;
+use brigade_kitchen::Rules;
 
 /// A member that lacks more log entries than this has not caught up.
 const LAG_MAX: u64 = 100;
 
 /// Returns the advice. `own` is the release of `ctl` itself, which is newer than the nodes' once the package has been installed.
 pub(crate) fn advise(cluster: &ClusterView, own: &str) -> String {
+    let find_old_release = || cluster.members.iter().find_map(|member| explain_old_release(cluster, member));
+    // A new kitchen has no rules until its first entry.
+    if let Some(why) = warn_of_stop(cluster).filter(|_| cluster.version != own).or_else(find_old_release) {
+        return why;
+    }
     if Some(cluster.seen_by) != cluster.leader {
         return "unknown: only the leader knows whether a restart is safe".to_owned();
     }
     let releases = cluster.members.iter().filter_map(|member| member.version.as_deref());
     let newest = releases.chain([own]).max_by_key(|release| parse_release(release)).unwrap_or(own);
-    let is_outdated =
-        |member: &&MemberView| find_release(cluster, member).map(parse_release) < Some(parse_release(newest));
+    let is_outdated = |member: &&MemberView| member.version.as_deref().map(parse_release) < Some(parse_release(newest));
     let rank = |member: &&MemberView| (Some(member.node) == cluster.leader, member.node);
     match (cluster.members.iter().filter(is_outdated).min_by_key(rank), cluster.members.iter().min_by_key(rank)) {
         (Some(next), _) => format!("to {newest}: node {} is next, at {}. {}", next.node, next.peer, judge(cluster)),
@@ -24,9 +30,21 @@ pub(crate) fn advise(cluster: &ClusterView, own: &str) -> String {
     }
 }
 
-/// Releases before 0.3.0 report their release only for themselves.
-fn find_release<'a>(cluster: &'a ClusterView, member: &'a MemberView) -> Option<&'a str> {
-    member.version.as_deref().or((member.node == cluster.seen_by).then_some(&cluster.version))
+/// Returns a warning if this release can't cook beside the kitchen's present one.
+pub(super) fn warn_of_stop(cluster: &ClusterView) -> Option<String> {
+    (Rules(cluster.rules) < Rules::OLDEST).then(|| {
+        format!(
+            "The kitchen must stop for this upgrade, because its rules version {} is too old. Don't restart the nodes one by one. \
+             Finish the upgrade to the previous release first, or follow docs/operate/upgrades.md#skip-a-release",
+            cluster.rules
+        )
+    })
+}
+
+/// Returns the cure if the other nodes refuse the member for its age.
+pub(crate) fn explain_old_release(cluster: &ClusterView, member: &MemberView) -> Option<String> {
+    let rules = member.rules.filter(|rules| Rules(*rules) < Rules::OLDEST && Rules(cluster.rules) >= Rules::OLDEST)?;
+    Some(describe_old_release(member.node, member.version.as_deref(), rules))
 }
 
 pub(super) fn parse_release(release: &str) -> Vec<u64> {
@@ -61,7 +79,14 @@ mod tests {
             lag: Some(0),
         };
         let members = (1..).zip(releases).map(member).collect();
-        ClusterView { seen_by: 1, leader: Some(1), tolerates: Some(1), members, ..ClusterView::default() }
+        ClusterView {
+            rules: Rules::OLDEST.0,
+            seen_by: 1,
+            leader: Some(1),
+            tolerates: Some(1),
+            members,
+            ..ClusterView::default()
+        }
     }
 
     #[test]
@@ -72,6 +97,23 @@ mod tests {
         assert!(next([old, new, new]).starts_with("to 0.10.0: node 1 is next"));
         assert!(next([new, new, new]).starts_with("all nodes run 0.10.0. For a newer release, begin with node 2."));
         assert!(advise(&cluster([old; 3]), "0.10.0").starts_with("to 0.10.0: node 2 is next"));
+    }
+
+    #[test]
+    fn refused_node_is_too_old_and_not_behind() {
+        let mut view = cluster([Some("0.7.0"), Some("0.7.0"), Some("0.5.0")]);
+        view.members[2].rules = Some(Rules::OLDEST.0 - 1);
+        view.members[2].lag = None;
+        for seen_by in [1, 2] {
+            let advice = advise(&ClusterView { seen_by, ..view.clone() }, "0.7.0");
+            assert!(advice.starts_with("node 3 runs release 0.5.0") && advice.contains("too old: install"), "{advice}");
+        }
+    }
+
+    #[test]
+    fn kitchen_that_skips_a_release_is_not_restarted_node_by_node() {
+        let view = ClusterView { rules: Rules::OLDEST.0 - 1, ..cluster([Some("0.5.0"); 3]) };
+        assert!(advise(&view, "0.7.0").starts_with("The kitchen must stop"));
     }
 
     #[test]

@@ -12,18 +12,16 @@ use tokio::time::{Instant, sleep};
 
 use brigade_api::Items;
 use brigade_api::backend::health::OrderedFinishView;
-use brigade_api::kitchen::cluster::ClusterView;
 use brigade_api::kitchen::upgrade::{NodeUpgradeView, Restarts, UpgradeView};
 use brigade_protocol::Id;
 
-use super::{find_leader, is_temporary};
+use super::is_temporary;
 use crate::access::tokens::parse_life_ms;
 use crate::confirm::Confirm;
 use crate::output::table::{pairs, table};
 use crate::{Failure, Out, Session, parse, text};
 
-pub(crate) use advice::advise;
-use advice::parse_release;
+pub(crate) use advice::{advise, explain_old_release};
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// Time for the backup before the switch.
@@ -128,30 +126,9 @@ async fn set_restarts(session: &Session, when: Moment, out: Out<'_>) -> Result<(
         Moment::WhenClosed => Restarts::WhenClosed,
         Moment::ByHand => Restarts::ByHand,
     };
-    // The leader needs a moment to hear from a node that has just restarted.
-    let limit = Instant::now() + PATIENCE;
-    while let Err(failure) = let_upgraded_node_lead(session).await {
-        if Instant::now() > limit {
-            return Err(failure);
-        }
-        tokio::time::sleep(RETRY_PAUSE).await;
-    }
     let answer =
         repeat(session, Method::PUT, "/v1/upgrade/restarts", json!({ "restarts": restarts }), PATIENCE).await?;
     session.print(out, &answer, show)
-}
-
-/// The setting must be made before the last node is upgraded, but a leader before release 0.6.0 does not know it.
-async fn let_upgraded_node_lead(session: &Session) -> Result<(), Failure> {
-    let cluster: ClusterView = session.client.get_as("/v1/cluster").await?;
-    let knows_setting = |release: &Option<String>| release.as_deref().map(parse_release) >= Some(vec![0, 6]);
-    if find_leader(&cluster).is_none_or(|leader| knows_setting(&leader.version)) {
-        return Ok(());
-    }
-    let upgraded = cluster.members.iter().find(|member| member.sideline.is_none() && knows_setting(&member.version));
-    let lack = || Failure::Node("no node that may lead runs 0.6.0 or later: upgrade one by hand first".to_owned());
-    let body = json!({ "to": upgraded.ok_or_else(lack)?.node });
-    session.client.send(Method::POST, "/v1/cluster/transfer", body).await.map(drop)
 }
 
 async fn take_turn(session: &Session, node: Option<u64>, patience: Duration, out: Out<'_>) -> Result<(), Failure> {

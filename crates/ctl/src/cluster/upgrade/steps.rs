@@ -10,7 +10,7 @@ use brigade_api::kitchen::cluster::ClusterView;
 use brigade_api::kitchen::upkeep::COPY_COMMAND;
 use brigade_kitchen::Rules;
 
-use super::advice::parse_release;
+use super::advice::{parse_release, warn_of_stop};
 use crate::{Failure, Out, Session, raw_items};
 
 const MANUAL: &str = include_str!("../../../../../docs/operate/upgrade-steps.md");
@@ -111,11 +111,13 @@ pub(super) async fn run(session: &Session, out: Out<'_>) -> Result<(), Failure> 
     steps.retain(|step| is_ahead(step.release) && step.subjects.split(", ").any(|subject| present.contains(subject)));
     steps.sort_by_key(|step| (!step.safety, parse_release(step.release)));
     let is_complete = oldest >= vec![0, 4];
-    session.print(out, &json!({ "items": steps, "complete": is_complete }), |_: &Value| show(&steps, is_complete))
+    let stop = warn_of_stop(&cluster);
+    let answer = json!({ "needs_stop": stop.is_some(), "items": steps, "complete": is_complete });
+    session.print(out, &answer, |_: &Value| show(stop.as_deref(), &steps, is_complete))
 }
 
-fn show(steps: &[Step], is_complete: bool) -> String {
-    let mut text = String::new();
+fn show(stop: Option<&str>, steps: &[Step], is_complete: bool) -> String {
+    let mut text = stop.map_or_else(String::new, |warning| format!("{warning}\n\n"));
     for (heading, is_safety) in [("Safety", true), ("Other steps", false)] {
         let own: Vec<&Step> = steps.iter().filter(|step| step.safety == is_safety).collect();
         if !own.is_empty() {
@@ -135,6 +137,15 @@ fn show(steps: &[Step], is_complete: bool) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn need_to_stop_comes_before_all_steps() {
+        let print = |rules| {
+            show(warn_of_stop(&ClusterView { rules, ..ClusterView::default() }).as_deref(), &list_steps(), true)
+        };
+        assert!(print(Rules::OLDEST.0 - 1).starts_with("The kitchen must stop"));
+        assert!(print(Rules::OLDEST.0).starts_with("Safety"));
+    }
 
     #[test]
     fn each_recent_row_of_the_manual_is_a_step_with_known_subjects() {
