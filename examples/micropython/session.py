@@ -17,6 +17,8 @@ if TYPE_CHECKING:
 
 RESULTS_MAX = 32
 UNANSWERED_MAX = 3
+# Time for which the device stays after it has tried every broker, and all were late.
+REST_MS = 300_000
 # Heartbeats whose times are remembered. A lease for an older one would have expired.
 BEATS_MAX = 64
 
@@ -39,6 +41,10 @@ class Session:
         self.beat_count = 0
         self.answered_beat = 0
         self.unanswered = 0
+        # The time that the latest lease took if it had expired, and the brokers left for that reason.
+        self.delay_ms = 0
+        self.late_moves = 0
+        self.rests_until = 0
         self.beat_at = 0
         self.leased_at: int | None = None
         # The three sources of a hold, and the `idx` of the last instruction from two of them.
@@ -53,7 +59,7 @@ class Session:
     def connect(self, now: int) -> None:
         self.update_state(now)
         self.is_connected = True
-        self.unanswered = 0
+        self.unanswered = -self.delay_ms // self.settings["hb_ms"]
         self.beat_at = now + self.settings["hb_ms"]
         self.messages = [("conn", {"v": 1, "boot": self.boot, "n": self.connections, "st": "ONLINE"})]
         self.send_facts()
@@ -112,16 +118,25 @@ class Session:
             return
         self.answered_beat = lease["s"]
         self.unanswered = 0
-        self.leased_at = now
         self.held_by["lease"] = lease["held"]
         if not lease["held"] and sent_at > self.zone_held_at:
             self.held_by["all/cmd"] = False
         # R4.2: a lease that has expired on its way must not start the time that R8.2 grants.
-        if now >= sent_at + lease["l_ms"]:
+        self.delay_ms = now - sent_at if now >= sent_at + lease["l_ms"] else 0
+        if self.delay_ms:
+            self.leave_late_broker(now)
             return
+        self.leased_at = now
         for bake in self.oven.bakes:
             is_listed = any(instruction in lease["open"] for instruction in bake.instructions)
             bake.leased_until = sent_at + lease["l_ms"] if is_listed else None
+
+    def leave_late_broker(self, now: int) -> None:
+        is_lasting = now - (self.leased_at or 0) >= UNANSWERED_MAX * self.settings["hb_ms"]
+        if self.is_connected and is_lasting and len(self.brokers) > 1 and now >= self.rests_until:
+            self.is_connected = False
+            self.late_moves = (self.late_moves + 1) % (len(self.brokers) - 1)
+            self.rests_until = 0 if self.late_moves else now + REST_MS
 
     def handle_instruction(self, now: int, command: "Json") -> None:
         if command["boot"] != self.boot:

@@ -33,7 +33,7 @@ const PROBE_AFTER_MS: Millis = 60;
 const PROBE_MS: Millis = 490;
 /// Timeout for publishing the offline message and closing the connection.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
-/// Minimum interval between warnings about rejected messages, so that an attacker can't flood the log.
+/// Minimum interval between warnings about rejected messages and brokers, so that an attacker can't flood the log.
 const WARNING_INTERVAL_MS: Millis = 60_000;
 
 /// Configuration of a `Runtime`.
@@ -276,6 +276,13 @@ impl<D: Device> Runtime<D> {
             }
             Some(Event::Message(message)) if self.can_receive() => self.receive_message(now, &message),
             Some(Event::Message(_)) => {}
+            Some(Event::Ended(error @ mqtt::Error::Unfit { .. })) => {
+                if self.take_warning(now) {
+                    let (device, broker) = (&self.options.device, self.brokers.current());
+                    warn!(device.id = %device, "Device {device} does not use {broker}: {error}");
+                }
+                self.switch_broker(now);
+            }
             Some(Event::Ended(error)) => {
                 info!(device.id = %self.options.device, %error, "Device {} lost the connection to its broker", self.options.device);
                 self.switch_broker(now);
@@ -305,9 +312,17 @@ impl<D: Device> Runtime<D> {
         self.apply(now, outputs);
     }
 
-    fn log_rejection(&mut self, now: Millis, topic: &str, rejection: Rejection) {
-        if now >= self.next_warning_at {
+    /// Returns true if a warning may be logged now, and counts it.
+    fn take_warning(&mut self, now: Millis) -> bool {
+        let is_due = now >= self.next_warning_at;
+        if is_due {
             self.next_warning_at = now + WARNING_INTERVAL_MS;
+        }
+        is_due
+    }
+
+    fn log_rejection(&mut self, now: Millis, topic: &str, rejection: Rejection) {
+        if self.take_warning(now) {
             let device = &self.options.device;
             warn!(device.id = %device, "Device {device} ignored a message on {topic}: {rejection}. This is logged at most once a minute");
         }

@@ -13,7 +13,7 @@ pub enum Receipt {
     Unsupported,
     /// The device has had no lease since power-up.
     Never,
-    /// The device's uptime when its latest lease arrived, in milliseconds.
+    /// The device's uptime when its latest usable lease arrived, in milliseconds.
     At(Millis),
 }
 

@@ -8,6 +8,7 @@
 mod cluster;
 mod holding;
 mod instructions;
+mod lateness;
 mod layout;
 mod memory;
 mod output;
@@ -218,7 +219,7 @@ impl Session {
     /// Advances the session to `now`: sends heartbeats, starts and expires tasks, and checks for overdue tasks and pizzas.
     pub fn tick(&mut self, now: Millis) -> Vec<Output> {
         if self.is_connected && self.pulse.is_due(now) {
-            if self.pulse.is_unanswered() {
+            if self.pulse.decide_switch(now) {
                 self.pulse.connected(now);
                 self.out.push(Output::NextBroker);
             } else {
@@ -320,6 +321,7 @@ impl Session {
     fn apply_leader_announcement(&mut self, now: Millis, leader: Leader) {
         self.handle_epoch(now, leader.epoch);
         if leader.st == LeaderState::Up && leader.epoch == self.fence && !leader.brokers.is_empty() {
+            self.pulse.set_broker_count(leader.brokers.len());
             self.out.push(Output::Brokers(leader.brokers));
         }
     }

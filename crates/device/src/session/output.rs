@@ -27,7 +27,7 @@ pub enum Output {
     Selftest,
     /// Brokers announced by the controller in charge.
     Brokers(Vec<String>),
-    /// No controller is responding to heartbeats: connect to the next broker after a random delay of 0 to 1 s.
+    /// Heartbeats get no leases, or only expired ones: connect to the next broker after a random delay of 0 to 1 s.
     NextBroker,
     /// A decision to log or display.
     Notice(Notice),

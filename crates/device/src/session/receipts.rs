@@ -7,7 +7,7 @@ use brigade_protocol::Millis;
 const PAUSE_MS: Millis = 1_000;
 
 impl Session {
-    /// Returns the uptime at which the latest lease arrived, for `Heartbeat::encode_with_receipt`.
+    /// Returns the uptime at which the latest usable lease arrived, for `Heartbeat::encode_with_receipt`.
     pub(crate) fn find_leased_up_ms(&self) -> Option<Millis> {
         self.answered_at().map(|at| at.saturating_sub(self.up_since))
     }

@@ -34,7 +34,7 @@ impl Session {
         self.pulse.interval_ms()
     }
 
-    /// Returns the time at which a controller last answered a heartbeat.
+    /// Returns the time at which a controller last answered a heartbeat in time.
     pub fn answered_at(&self) -> Option<Millis> {
         self.pulse.answered_at()
     }

@@ -824,3 +824,79 @@ proptest! {
         }
     }
 }
+
+/// Runs a device for `ms`, beginning on the first broker. `delay_ms` takes a broker's index and the time. Leases last 3 s. Returns the time
+/// of each switch, and the number of leases that have arrived.
+fn run_on_brokers(
+    bench: &mut Bench,
+    count: usize,
+    ms: Millis,
+    delay_ms: fn(usize, Millis) -> Millis,
+) -> (Vec<Millis>, usize) {
+    let brokers = (0..count).map(|n| format!("mqtt://broker{n}")).collect();
+    bench.session.pulse.set_interval(1_000);
+    bench.hear(Leader { epoch: bench.epoch, node: 1, st: LeaderState::Up, brokers });
+    let mut switches = Vec::new();
+    let mut on_the_way = std::collections::VecDeque::new();
+    let mut sent = 0;
+    let mut arrived = 0;
+    while bench.now < ms {
+        if std::mem::replace(&mut sent, bench.last_beat) != bench.last_beat {
+            on_the_way.push_back((bench.now + delay_ms(switches.len() % count, bench.now), sent));
+        }
+        while let Some((_, seq)) = on_the_way.pop_front_if(|(at, _)| *at <= bench.now) {
+            bench.lease_for(seq, &[], false);
+            arrived += 1;
+        }
+        bench.pass(10);
+        if bench.next_brokers > switches.len() {
+            switches.push(bench.now);
+            on_the_way.clear();
+            let out = bench.session.connected(bench.now);
+            bench.take(out);
+        }
+    }
+    (switches, arrived)
+}
+
+/// A delay that grows to 4 s within 8 s. Leases expire on their way from 6 s on.
+fn grow_delay(now: Millis) -> Millis {
+    (now / 2).min(4_000)
+}
+
+#[test]
+fn device_leaves_brokers_whose_leases_expire_on_their_way() {
+    let mut bench = Bench::new(DeviceKind::Oven);
+    let (switches, _) =
+        run_on_brokers(&mut bench, 3, 120_000, |broker, now| if broker < 2 { grow_delay(now) } else { 0 });
+    assert!(matches!(switches[..], [..13_000, ..18_000]), "{switches:?}");
+    assert!(bench.session.answered_at() > Some(118_000));
+}
+
+#[test]
+fn expired_lease_is_not_confirmed_and_only_broker_is_kept() {
+    let mut bench = Bench::new(DeviceKind::Oven);
+    let (switches, _) = run_on_brokers(&mut bench, 1, 120_000, |_, now| grow_delay(now));
+    assert_eq!(switches, [0; 0]);
+    assert!(matches!(bench.session.find_leased_up_ms(), Some(..9_000)));
+}
+
+#[test]
+fn device_mostly_stays_if_all_brokers_are_slow() {
+    let (switches, arrived) = run_on_brokers(&mut Bench::new(DeviceKind::Oven), 3, 900_000, |_, now| grow_delay(now));
+    assert!(switches.len() <= 10 && arrived >= 850, "{arrived} leases, and switches at {switches:?}");
+}
+
+#[test]
+fn device_finds_broker_that_has_recovered() {
+    let mut bench = Bench::new(DeviceKind::Oven);
+    run_on_brokers(&mut bench, 3, 70_000, |broker, now| if broker == 1 && now > 30_000 { 0 } else { grow_delay(now) });
+    assert!(bench.session.answered_at() > Some(68_000));
+}
+
+#[test]
+fn slow_broker_is_kept_while_its_leases_are_usable() {
+    let (switches, _) =
+        run_on_brokers(&mut Bench::new(DeviceKind::Oven), 3, 60_000, |_, now| grow_delay(now).min(2_900));
+    assert_eq!(switches, [0; 0]);
+}
