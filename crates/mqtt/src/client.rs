@@ -14,8 +14,12 @@ use super::Error;
 use super::events::{Contact, Events, Message, run};
 use super::options::{Acks, Options, Publication, Qos, Session};
 
-/// Maximum size of a received packet, in bytes. A `state` message can have a payload of up to 16 KiB, plus its topic.
-const PACKET_BYTES_MAX: u32 = 64 * 1024;
+/// Maximum size of a received packet, in bytes. A broker must accept this size too. A `state` message can have a payload of up to 16 KiB,
+/// plus its topic.
+pub(super) const PACKET_BYTES_MAX: u32 = 64 * 1024;
+
+/// Padding for `Options::tests_path`, in bytes. It is the size of the largest instruction.
+const PADDING_BYTES: usize = 4_096;
 
 /// Maximum number of unacknowledged messages in flight.
 const INFLIGHT_MAX: u16 = 256;
@@ -161,6 +165,9 @@ fn mqtt_options(options: &Options) -> Result<MqttOptions, Error> {
     }
     if let Some(will) = &options.will {
         mqtt.set_last_will(last_will(will));
+    }
+    if options.tests_path {
+        mqtt.set_user_properties(vec![("padding".to_owned(), "-".repeat(PADDING_BYTES))]);
     }
     if options.acks == Acks::Manual {
         mqtt.set_ack_mode(AckMode::Manual);

@@ -11,7 +11,7 @@ use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
 use super::Error;
-use super::client::qos;
+use super::client::{PACKET_BYTES_MAX, qos};
 use super::options::Qos;
 
 /// A connection event.
@@ -167,8 +167,13 @@ pub(super) async fn run(
 }
 
 /// Fails if the broker says that it lacks a feature. It would otherwise close the connection at the first use of that feature.
+///
+/// The library obeys the announced keep-alive and number of messages in flight. This client uses nothing else that a broker may limit.
 fn check_capabilities(connack: &ConnAck, subscriptions: &[(String, Qos)]) -> Result<(), Error> {
     let Some(offered) = &connack.properties else { return Ok(()) };
+    if let Some(bytes_max) = offered.max_packet_size.filter(|bytes_max| *bytes_max < PACKET_BYTES_MAX) {
+        return Err(Error::Unfit { need: format!("packets of {PACKET_BYTES_MAX} bytes instead of {bytes_max}") });
+    }
     let has_wildcard = subscriptions.iter().any(|(filter, _)| filter.contains(['+', '#']));
     let features = [
         ("QoS 1", offered.max_qos),
@@ -176,7 +181,7 @@ fn check_capabilities(connack: &ConnAck, subscriptions: &[(String, Qos)]) -> Res
         ("wildcard subscriptions", offered.wildcard_subscription_available.filter(|_| has_wildcard)),
     ];
     match features.into_iter().find(|(_, level)| *level == Some(0)) {
-        Some((feature, _)) => Err(Error::Refused { why: format!("it does not support {feature}") }),
+        Some((feature, _)) => Err(Error::Unfit { need: feature.to_owned() }),
         None => Ok(()),
     }
 }

@@ -35,6 +35,9 @@ pub enum Error {
     /// The broker rejected the connection.
     #[error("the broker rejected this client: {why}")]
     Refused { why: String },
+    /// The broker has announced that it lacks something that a kitchen needs.
+    #[error("the broker must support {need}: change its configuration (docs/operate/networks.md#brokers)")]
+    Unfit { need: String },
     /// The broker rejected a subscription.
     #[error("the broker rejected the subscription to {filter:?}")]
     SubscriptionRefused { filter: String },

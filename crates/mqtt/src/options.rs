@@ -27,6 +27,8 @@ pub struct Options {
     /// times this interval.
     pub keep_alive: Duration,
     pub connect_timeout: Duration,
+    /// Makes the first packet large, so that the connection fails if its path loses large packets.
+    pub tests_path: bool,
     /// State that the broker keeps for this client between connections.
     pub session: Session,
     /// How received messages are acknowledged.
@@ -49,6 +51,7 @@ impl Options {
             subscriptions: Vec::new(),
             keep_alive: Duration::from_secs(10),
             connect_timeout: Duration::from_secs(3),
+            tests_path: false,
             session: Session::Clean,
             acks: Acks::Automatic,
             capacity: 1_024,

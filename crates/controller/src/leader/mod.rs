@@ -109,13 +109,13 @@ pub async fn run(
         return run_witness(&node, &mut requests, &stop).await;
     }
     let mut leading = node.watch_status();
-    let mut connections = Connections::open(&options, &node);
+    let mut connections = Connections::open(&options, &node, &status);
     while !stop.is_cancelled() {
         recorder.use_links(connections.links.clone());
         let endpoints = connections.endpoints.clone();
         tokio::select! {
             () = endpoints.wait_for_change(&node) => {
-                connections = Connections::open(&options, &node);
+                connections = Connections::open(&options, &node, &status);
                 continue;
             }
             () = stop.cancelled() => break,
@@ -151,7 +151,7 @@ pub async fn run(
         let end = tenure.serve(&stop, &mut requests).await;
         info!(%epoch, "The tenure of node {} ended: {end}", options.node);
         tenure.hand_over(end).await;
-        connections = Connections::open(&options, &node);
+        connections = Connections::open(&options, &node, &status);
     }
 }
 

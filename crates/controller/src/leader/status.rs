@@ -1,6 +1,6 @@
 //! Status of a node, including whether it is in charge of the devices. It must never affect votes or leases.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use brigade_kitchen::{DeviceId, Epoch, NodeId, Rules};
 use brigade_net::clock::boottime_ms;
@@ -31,6 +31,8 @@ pub struct Status {
     pub is_cooking_stuck: bool,
     /// Connection status of each configured broker.
     pub brokers: Vec<BrokerStatus>,
+    /// The URLs of the brokers that this node refuses for their announced limits.
+    pub unfit_brokers: BTreeSet<String>,
     /// State of the connection to the main backend. None before the first exchange.
     pub backend: Option<BackendStatus>,
     /// The problem with the main backend, according to the node in charge. Every replica knows it.

@@ -10,7 +10,7 @@ use brigade_web::webhook::describe_upkeep;
 use super::{Member, Upkeep};
 
 impl Upkeep {
-    /// The messages quote no command's output and no URL, because every viewer sees them.
+    /// The messages quote no command's output and no receiver's URL, because every viewer sees them.
     pub(crate) fn list_problems(&self) -> Vec<KitchenProblem> {
         let members = self.list_members();
         let mut problems: Vec<Message> = members.iter().flat_map(list_own_problems).collect();
@@ -21,6 +21,8 @@ impl Upkeep {
             problems.push(Message::new("upkeep.copy_old"));
         }
         problems.extend(self.node.with_kitchen(list_failing_receivers));
+        let describe_broker = |url: &String| Message::new("upkeep.broker_unfit").with("broker", url);
+        problems.extend(self.status.borrow().unfit_brokers.iter().map(describe_broker));
         problems.extend(self.list_upgrade_problems(&members));
         problems.into_iter().map(describe_upkeep).collect()
     }

@@ -175,6 +175,44 @@ async fn takeover_is_recognized_by_its_reason_code() {
     }
 }
 
+/// A script announces each limit, in the properties of its CONNACK packet.
+#[tokio::test]
+async fn broker_is_refused_only_for_limits_that_a_kitchen_exceeds() {
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+    let cases: [(&[u8], Option<&str>); 7] = [
+        (&[0x27, 0, 0, 0xff, 0xff], Some("packets of 65536 bytes instead of 65535")),
+        (&[0x27, 0, 1, 0, 0], None),
+        (&[0x24, 0], Some("QoS 1")),
+        (&[0x25, 0], Some("retained messages")),
+        // One message in flight, a keep-alive of 1 s, and no topic aliases.
+        (&[0x21, 0, 1], None),
+        (&[0x13, 0, 1], None),
+        (&[0x22, 0, 0], None),
+    ];
+    for (property, need) in cases {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let options = Options::new(format!("mqtt://{}", listener.local_addr().unwrap()), "limited");
+        let mut client = Client::connect(options).unwrap();
+        let (mut stream, _) = listener.accept().await.unwrap();
+        stream.read_u8().await.unwrap();
+        let length = property.len() as u8;
+        stream.write_all(&[&[0x20, length + 3, 0, 0, length], property].concat()).await.unwrap();
+        match next_event(&mut client).await {
+            Event::Ended(Error::Unfit { need: named }) => assert_eq!(Some(named.as_str()), need),
+            event => assert!(need.is_none() && matches!(event, Event::Connected { .. }), "{property:?}: {event:?}"),
+        }
+    }
+}
+
+#[tokio::test]
+async fn test_of_path_passes_on_healthy_one() {
+    for_each_broker(async |broker| {
+        connect(Options { tests_path: true, ..subscriber(broker, "padded", "p/+") }).await;
+    })
+    .await;
+}
+
 #[tokio::test]
 async fn duplicate_client_id_disconnects_existing_client() {
     for_each_broker(async |broker| {

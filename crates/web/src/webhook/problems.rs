@@ -55,7 +55,7 @@ impl Severity {
 
 /// Returns a problem that does not affect the cooking yet. The summary's key is its cause, and its node or webhook is its subject.
 pub fn describe_upkeep(summary: Message) -> KitchenProblem {
-    let subject = ["node", "webhook"].into_iter().find_map(|name| summary.values.get(name)).cloned();
+    let subject = ["node", "webhook", "broker"].into_iter().find_map(|name| summary.values.get(name)).cloned();
     Severity::Upkeep.describe_problem(&summary.key.clone(), &subject.unwrap_or_default(), summary)
 }
 

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tracing::{debug, info, warn};
 
@@ -25,9 +25,9 @@ use super::backoff::Backoff;
 use super::copies::Copies;
 use super::endpoints::Endpoints;
 use super::presence::Presence;
-use super::probes::Probes;
+use super::probes::{Probes, is_silence};
 use super::signing::Signing;
-use crate::leader::Options;
+use crate::leader::{Options, Status};
 
 /// A received message, with the broker it came from.
 ///
@@ -83,6 +83,7 @@ impl Link {
 pub struct Links {
     links: Vec<Link>,
     options: Arc<Options>,
+    status: Arc<watch::Sender<Status>>,
     pub(in crate::leader) signing: Signing,
     pub(in crate::leader) presence: Presence,
     copies: Mutex<Copies>,
@@ -91,7 +92,7 @@ pub struct Links {
 }
 
 impl Links {
-    fn new(options: Arc<Options>) -> Self {
+    fn new(options: Arc<Options>, status: Arc<watch::Sender<Status>>) -> Self {
         let links = options.brokers.iter().map(|url| Link::new(url)).collect();
         Self {
             links,
@@ -99,6 +100,7 @@ impl Links {
             presence: Presence::default(),
             copies: Mutex::default(),
             options,
+            status,
             announcement: Mutex::new(None),
         }
     }
@@ -172,6 +174,13 @@ impl Links {
         self.announcement.lock().clone()
     }
 
+    fn note_fitness(&self, url: &str, is_fit: bool) {
+        self.status.send_if_modified(|status| match is_fit {
+            true => status.unfit_brokers.remove(url),
+            false => status.unfit_brokers.insert(url.to_owned()),
+        });
+    }
+
     fn is_copy(&self, link: usize, message: &Message) -> bool {
         !message.is_retained() && self.copies.lock().is_copy(link, message.topic(), message.payload(), boottime_ms())
     }
@@ -213,10 +222,11 @@ pub struct Connections {
 
 impl Connections {
     /// Connects to every broker, and reconnects whenever a connection is lost.
-    pub fn open(options: &Arc<Options>, node: &RaftNode) -> Self {
+    pub fn open(options: &Arc<Options>, node: &RaftNode, status: &Arc<watch::Sender<Status>>) -> Self {
+        status.send_modify(|status| status.unfit_brokers.clear());
         let endpoints = Endpoints::of(node);
         let options = Arc::new(endpoints.extend(options));
-        let links = Arc::new(Links::new(options.clone()));
+        let links = Arc::new(Links::new(options.clone(), status.clone()));
         let (sender, inbox) = mpsc::channel(INBOX);
         let mut tasks = JoinSet::new();
         for number in 0..options.brokers.len() {
@@ -232,14 +242,26 @@ async fn run(links: Arc<Links>, node: RaftNode, link: usize, inbox: mpsc::Sender
     let mut backoff = Backoff::default();
     let has_priority = || links.presence.is_claiming() || node.with_kitchen(Kitchen::is_established);
     let (url, mut needs_own_id, mut reported) = (&links.links[link].url, false, None);
+    let mut has_hung = false;
     loop {
         let began = Instant::now();
-        let (was_accepted, error) = match Client::connect(links.mqtt_options(link, needs_own_id)) {
+        // A path with a wrong MTU hangs at each large instruction, but passes enough leases in between to keep its devices. They leave
+        // once this node stays away. The last broker is better than none.
+        let tests_path = has_hung && links.subscribed_at().is_some();
+        let options = MqttOptions { tests_path, ..links.mqtt_options(link, needs_own_id) };
+        let (was_accepted, error) = match Client::connect(options) {
             Ok(client) => serve_connection(&links, link, client, &inbox).await,
             Err(error) => (false, Some(error)),
         };
         match &error {
             Some(why) if was_accepted => warn!(broker = %url, error = %why, "Lost the connection to broker {url}"),
+            Some(why @ Error::Unfit { .. }) if error != reported => {
+                links.note_fitness(url, false);
+                warn!(broker = %url, "Broker {url} is not used: {why}");
+            }
+            Some(why) if error != reported && tests_path => {
+                warn!(broker = %url, error = %why, "Can't connect to broker {url} with a large packet. If it is running, check the network's MTU")
+            }
             Some(why) if error != reported => {
                 warn!(broker = %url, error = %why, "Can't connect to broker {url} with MQTT 5. See docs/operate/networks.md")
             }
@@ -248,6 +270,9 @@ async fn run(links: Arc<Links>, node: RaftNode, link: usize, inbox: mpsc::Sender
         // A broker that ties the client ID to the user refuses the link's own ID. The takeover then came from a clone of this node.
         needs_own_id |= links.links.len() > 1 && error.as_ref().is_some_and(Error::is_takeover);
         needs_own_id &= !matches!(error, Some(Error::Refused { .. }));
+        if was_accepted {
+            has_hung = error.as_ref().is_some_and(is_silence);
+        }
         reported = error;
         links.links[link].set_disconnected();
         backoff.wait(was_accepted.then(|| began.elapsed()), &has_priority).await;
@@ -269,6 +294,7 @@ async fn serve_connection(
             Event::Connected { .. } => was_accepted = true,
             Event::Subscribed => {
                 link.set_connected(client.publisher.clone());
+                links.note_fitness(&link.url, true);
                 info!(broker = %link.url, "Connected to broker {}", link.url);
                 if let Some(announcement) = links.announcement() {
                     let _ = client.publisher.publish(links.seal(announcement));

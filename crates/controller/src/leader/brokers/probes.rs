@@ -21,6 +21,12 @@ const PROBE_MS: Millis = 900;
 const FLOOD_PACKETS: u64 = 100;
 /// Time for connecting and subscribing. The library has no timeout for the second.
 const SUBSCRIBE_MS: Millis = 3_000;
+const SILENCE: &str = "the broker does not respond";
+
+/// Returns true if `Probes` has ended the connection.
+pub(super) fn is_silence(error: &Error) -> bool {
+    matches!(error, Error::Ended { why } if why == SILENCE)
+}
 
 pub(super) struct Probes {
     /// The subscription that a probe repeats. Heartbeats are not retained, so none arrives twice.
@@ -57,7 +63,7 @@ impl Probes {
                     return event;
                 }
                 _ = self.checks.tick() => if self.is_dead(client, boottime_ms()) {
-                    return Some(Event::Ended(Error::Ended { why: "the broker does not respond".to_owned() }));
+                    return Some(Event::Ended(Error::Ended { why: SILENCE.to_owned() }));
                 },
             }
         }
