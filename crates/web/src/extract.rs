@@ -116,6 +116,7 @@ pub fn parse_edited_json<T: DeserializeOwned>(
     if edit(&mut fields) {
         json::convert_edited(fields.into(), bytes).map_err(classify_error)
     } else {
+        drop(fields);
         parse_json(headers, bytes)
     }
 }

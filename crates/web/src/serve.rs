@@ -34,7 +34,7 @@ pub use keep_alive::StayConnected;
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Maximum size of the request line and headers, in bytes. Also the size of the read buffer for bodies.
-const HEAD_BYTES_MAX: usize = 64 << 10;
+pub(crate) const HEAD_BYTES_MAX: usize = 64 << 10;
 
 /// Address of the client, stored in the request's extensions. The extensions also contain the connection's `Slot`.
 #[derive(Clone, Copy, Debug)]

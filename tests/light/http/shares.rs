@@ -1,9 +1,10 @@
-//! Tests that one client can't use up a replica's connections or event streams.
+//! Tests that one client can't use up a replica's connections, event streams or memory.
 
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use brigade_controller::http::{Api, Limits, Sources, serve};
+use futures::{StreamExt, stream};
 use reqwest::StatusCode;
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -101,4 +102,30 @@ async fn token_gets_only_its_share_of_streams_and_polls() {
     streams.pop();
     let freed = async { while send(get("/v1/events?wait=0", ADMIN)).await.status != StatusCode::OK {} };
     timeout(PATIENCE, freed).await.expect("a closed stream no longer counts towards the limit");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn unfinished_bodies_are_refused_and_keep_no_request_out() {
+    let kitchen = Kitchen::open(1).await;
+    let mut stalled = tokio::task::JoinSet::new();
+    for _ in 0..40 {
+        let chunk = stream::iter([Ok::<_, std::io::Error>(vec![b' '; 1_000_000])]);
+        stalled.spawn(
+            client()
+                .put(kitchen.url(1, "/v1/recipes/slow"))
+                .body(reqwest::Body::wrap_stream(chunk.chain(stream::pending())))
+                .send(),
+        );
+    }
+    let refused = stalled.join_next().await.unwrap().unwrap().unwrap();
+    assert_eq!(refused.status(), 503);
+    assert!(refused.headers().contains_key("retry-after"));
+    assert!(refused.headers().contains_key("brigade-not-applied"));
+    for (id, padding) in [("small", 0), ("large", 900_000)] {
+        let request =
+            client().put(kitchen.url(1, &format!("/v1/orders/{id}"))).header("content-type", "application/json");
+        send(request.body(format!(r#"{{"items": ["margherita"]}}{}"#, " ".repeat(padding))))
+            .await
+            .expect(StatusCode::CREATED);
+    }
 }

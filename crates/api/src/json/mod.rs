@@ -18,6 +18,7 @@ use brigade_types::error_text;
 use crate::wording::reword_error;
 pub use lines::add_line;
 pub use numbers::make_numbers_whole;
+pub use size::estimate_memory;
 
 /// Maximum number of different fields that are mended. Each costs one more pass over the document.
 const MENDED_FIELDS_MAX: usize = 48;

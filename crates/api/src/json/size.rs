@@ -12,28 +12,29 @@ const VALUE_BYTES: usize = 64;
 /// Enough for the largest menu, in which each dish has 48 toppings of its own.
 const MEMORY_BYTES_MAX: usize = 192_000_000;
 
-/// Counts the parts without building any. The syntax need not be valid.
 pub(super) fn check_parts(bytes: &[u8]) -> Result<(), Error> {
-    if bytes.len() <= MEMORY_BYTES_MAX / OBJECT_BYTES {
-        return Ok(());
+    match bytes.len() <= MEMORY_BYTES_MAX / OBJECT_BYTES || estimate_memory(bytes) <= MEMORY_BYTES_MAX {
+        true => Ok(()),
+        false => Err(Error::custom("the document has too many objects, lists and values: send a smaller one")),
     }
-    let mut memory_bytes = 0_u64;
+}
+
+/// Returns the bytes that a document's parts take in memory, without its texts. It builds none, and the syntax need not be valid.
+pub fn estimate_memory(bytes: &[u8]) -> usize {
+    let mut memory_bytes = 0_usize;
     let mut is_in_text = false;
     let mut bytes = bytes.iter();
     while let Some(byte) = bytes.next() {
         match (byte, is_in_text) {
             (b'"', _) => is_in_text = !is_in_text,
             (b'\\', true) => _ = bytes.next(),
-            (b'{', false) => memory_bytes += OBJECT_BYTES as u64,
-            (b'[', false) => memory_bytes += LIST_BYTES as u64,
-            (b',', false) => memory_bytes += VALUE_BYTES as u64,
+            (b'{', false) => memory_bytes = memory_bytes.saturating_add(OBJECT_BYTES),
+            (b'[', false) => memory_bytes = memory_bytes.saturating_add(LIST_BYTES),
+            (b',', false) => memory_bytes = memory_bytes.saturating_add(VALUE_BYTES),
             _ => {}
         }
     }
-    match memory_bytes <= MEMORY_BYTES_MAX as u64 {
-        true => Ok(()),
-        false => Err(Error::custom("the document has too many objects, lists and values: send a smaller one")),
-    }
+    memory_bytes
 }
 
 #[cfg(test)]

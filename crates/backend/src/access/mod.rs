@@ -106,13 +106,14 @@ impl Caller {
     }
 }
 
-/// The per-token limits that this instance enforces.
+/// The limits that this instance enforces.
 pub(crate) struct Limits {
     pub gate: Gate,
     pub refusals: Limiter<String>,
     pub streams: Shares,
     pub polls: Shares,
     pub exchanges: Shares,
+    pub budget: brigade_web::budget::Budget,
 }
 
 impl Limits {
@@ -123,6 +124,7 @@ impl Limits {
             streams: Shares::new(options.streams_per_token),
             polls: Shares::new(options.streams_per_token),
             exchanges: Shares::new(EXCHANGES_MAX),
+            budget: brigade_web::budget::Budget::default(),
         }
     }
 }

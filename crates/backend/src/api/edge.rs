@@ -1,4 +1,4 @@
-//! Middleware that limits the time and the size of every request, and records metrics.
+//! Middleware that limits the time of every request, and records metrics.
 
 use std::time::Duration;
 
@@ -17,7 +17,8 @@ const LONG_POLL_TIMEOUT: Duration = Duration::from_secs(75);
 /// Applies the limits to a request and records its metrics.
 pub(crate) async fn edge(mut request: Request, next: Next) -> Response {
     let started = Instant::now();
-    DefaultBodyLimit::max(super::BODY_MAX).apply(&mut request);
+    // `body` limits the size.
+    DefaultBodyLimit::disable().apply(&mut request);
     let is_read = request.method().is_safe();
     let route = request.extensions().get::<MatchedPath>().map_or("none".to_owned(), |p| p.as_str().to_owned());
     let limit = match route.as_str() {
@@ -27,22 +28,12 @@ pub(crate) async fn edge(mut request: Request, next: Next) -> Response {
     };
     // For a stream, the timeout applies only until the response headers are sent.
     let response = timeout(limit, next.run(request)).await.unwrap_or_else(|_| too_slow().into_response());
-    let response = name_size_limit(response, &route);
     let (kind, status) = (if is_read { "read" } else { "write" }, response.status().as_u16().to_string());
     metrics::counter!("brigade_backend_http_requests_total", "kind" => kind, "route" => route.clone(), "status" => status)
         .increment(1);
     metrics::histogram!("brigade_backend_http_request_duration_seconds", "kind" => kind, "route" => route)
         .record(started.elapsed().as_secs_f64());
     response
-}
-
-/// Adds the limit to the refusal of a large body, because the extractors don't know it.
-fn name_size_limit(response: Response, route: &str) -> Response {
-    if response.extensions().get() != Some(&Kind::TooLarge) {
-        return response;
-    }
-    let max = if route == "/v1/menu/import-previews" { brigade_menu::FILE_BYTES_MAX } else { super::BODY_MAX };
-    Problem::new(Kind::TooLarge, format!("the body is too large: send at most {} MiB", max >> 20)).into_response()
 }
 
 fn too_slow() -> Problem {

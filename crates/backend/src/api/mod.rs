@@ -5,6 +5,7 @@
 //! tests/golden/backend_openapi.json, and a test fails if that file is outdated. Handlers only translate between HTTP and the backend.
 
 pub(crate) mod access;
+mod body;
 mod describe;
 mod edge;
 mod extract;
@@ -32,10 +33,6 @@ use problems::{Kind, Problem};
 
 pub use access::tokens::describe_tokens;
 pub use describe::describe_api;
-
-/// Maximum size of a request body, in bytes. This is enough for a kitchen's `exchange` request with the maximum number of outcomes and log
-/// lines, unless those entries are unusually long.
-const BODY_MAX: usize = 2 << 20;
 
 static DOCUMENT: &[u8] = include_bytes!("../../../../tests/golden/backend_openapi.json");
 

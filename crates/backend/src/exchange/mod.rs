@@ -142,7 +142,7 @@ impl Exchange {
         Ok(answer)
     }
 
-    fn limit_wait_ms(&self, request: &ExchangeRequest, waiting: Waiting) -> Millis {
+    pub(crate) fn limit_wait_ms(&self, request: &ExchangeRequest, waiting: Waiting) -> Millis {
         match waiting {
             Waiting::No => 0,
             Waiting::UpTo(_) if has_records(request) || self.core.options().serverless => 0,

@@ -1,10 +1,11 @@
-//! Tests what the backend does when its database is behind, and when a background task stalls.
+//! Tests what the backend does when its database is behind, when its memory budget is spent, and when a background task stalls.
 
 use std::sync::atomic::Ordering;
 
 use brigade_backend::Backend;
 use brigade_net::tls::Dialer;
 use brigade_protocol::exchange::{ExchangeRequest, LogLine};
+use futures::{StreamExt, stream};
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
 
@@ -33,6 +34,21 @@ both! {
         jobs.join_all().await;
         assert_eq!(api.place("o1").await.0, 201);
         assert_eq!(api.get("/v1/logs").await["items"], json!([]));
+    }
+
+    async fn unfinished_bodies_are_refused_and_keep_no_order_out(site: Site) {
+        let api = &site.first;
+        api.register("k1").await.turn(0).await;
+        let mut stalled = tokio::task::JoinSet::new();
+        for _ in 0..20 {
+            let chunks = stream::iter([Ok::<_, std::io::Error>(vec![b' '; 2_000_000])]).chain(stream::pending());
+            let request = plain().put(format!("{}/v1/orders/slow", api.url)).bearer_auth(&api.client);
+            stalled.spawn(request.body(reqwest::Body::wrap_stream(chunks)).send());
+        }
+        let refused = stalled.join_next().await.unwrap().unwrap().unwrap();
+        assert!(refused.headers().contains_key("retry-after"));
+        assert!(refused.text().await.unwrap().contains("problem:overloaded"));
+        assert_eq!(api.place("o1").await.0, 201);
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use axum::body::Body;
 use axum::extract::{MatchedPath, Request, State};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
@@ -18,6 +19,7 @@ use crate::health::Priority;
 use crate::store::AuditEntry;
 
 use super::requester::{Actions, add_word, describe_request, read_word};
+use crate::api::body::read_body;
 use crate::api::problems::{Kind, Problem};
 
 /// Authenticates the request, and passes the `Caller` to the handler. For a write request, also passes the request's `AuditEntry`.
@@ -56,7 +58,7 @@ pub(crate) async fn guard(
     let response = match is_allowed.and_then(|()| add_word(read_word(&parts.headers), &mut entry)) {
         Ok(()) => {
             parts.extensions.insert(entry.clone());
-            next.run(Request::from_parts(parts, body)).await
+            handle_write(&backend, action, parts, body, next).await.into_response()
         }
         Err(problem) => problem.into_response(),
     };
@@ -64,6 +66,19 @@ pub(crate) async fn guard(
         Box::pin(record_refusal(&backend, &caller, AuditEntry { refusal: kind.spec().1.to_owned(), ..entry })).await;
     }
     Ok(response)
+}
+
+async fn handle_write(
+    backend: &Backend,
+    action: &str,
+    mut parts: Parts,
+    body: Body,
+    next: Next,
+) -> Result<Response, Problem> {
+    let (body, share) = read_body(backend, &parts, body).await?;
+    // The handler of an exchange gets the share, because a long poll must give it back before it waits.
+    let _share = if action == "exchange" { parts.extensions.insert(share) } else { Some(share) };
+    Ok(next.run(Request::from_parts(parts, body.into())).await)
 }
 
 async fn admit(backend: &Backend, parts: &Parts, found: Option<Caller>) -> Result<Caller, Problem> {

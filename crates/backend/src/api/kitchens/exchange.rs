@@ -12,6 +12,7 @@ use crate::{Backend, Waiting};
 use brigade_protocol as protocol;
 use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
 use brigade_web::StayConnected;
+use brigade_web::budget::Share;
 
 use crate::api::access::guard::check_again;
 use crate::api::extract::{Id, Json, Query, forbidden};
@@ -43,11 +44,13 @@ pub(crate) async fn exchange(
     caller: Caller,
     Id(kitchen): Id<protocol::Id>,
     Query(query): Query<ExchangeQuery>,
+    Extension(share): Extension<Share>,
     Json(request): Json<ExchangeRequest>,
 ) -> Result<(Extension<StayConnected>, JsonBody<ExchangeAnswer>), Problem> {
     refuse_others(&caller.holder, &kitchen)?;
     let place = backend.limits.exchanges.take(caller.key());
     let waiting = if place.is_some() { Waiting::UpTo(query.wait_ms) } else { Waiting::No };
+    let _share = (backend.exchange.limit_wait_ms(&request, waiting) == 0).then_some(share);
     let answer = backend.exchange.exchange(&kitchen, &request, waiting).await?;
     check_again(&backend, &caller).await?;
     Ok((Extension(StayConnected::default()), JsonBody(answer)))

@@ -1,13 +1,13 @@
 //! Endpoints that read, preview, import, export and replace the menu for all kitchens.
 
-use axum::extract::{DefaultBodyLimit, Request, State};
+use axum::extract::{Request, State};
 use axum::response::Response;
 use axum::{Extension, Json as JsonBody};
 use utoipa_axum::router::OpenApiRouter;
 
 use brigade_api::menu::{MenuDocument, MenuDocumentBody, MenuDocumentView, MenuExportQuery, MenuPreview, SheetFile};
 use brigade_api::menu_reading::{ImportPreview, ReadingQuery};
-use brigade_menu::{FILE_BYTES_MAX, Review, describe_menu, export_menu, read_spreadsheet};
+use brigade_menu::{Review, describe_menu, export_menu, read_spreadsheet};
 use brigade_web::menu::{convert, offer_file};
 use brigade_web::routes;
 
@@ -17,8 +17,11 @@ use crate::api::problems::{Kind, Problem};
 use crate::store::AuditEntry;
 
 pub(crate) fn routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Backend> {
-    let uploads = OpenApiRouter::new().routes(routes!(preview_import)).layer(DefaultBodyLimit::max(FILE_BYTES_MAX));
-    uploads.routes(routes!(show, put)).routes(routes!(preview)).routes(routes!(export))
+    OpenApiRouter::new()
+        .routes(routes!(preview_import))
+        .routes(routes!(show, put))
+        .routes(routes!(preview))
+        .routes(routes!(export))
 }
 
 /// `GET /v1/menu/document`: returns the recipes for all kitchens as one menu, with the sizes and options that its dishes share.

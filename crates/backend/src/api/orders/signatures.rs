@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use axum::body::{Body, to_bytes};
+use axum::body::Body;
 use axum::http::request::Parts;
 use ring::hmac;
 
@@ -12,7 +12,8 @@ use brigade_net::{input, secret};
 
 use crate::Backend;
 use crate::access::Caller;
-use crate::api::problems::{Kind, Problem};
+use crate::api::body::read_body;
+use crate::api::problems::Problem;
 use crate::import::Platform;
 
 /// Returns the shop that has signed the request, if any, and the body.
@@ -28,7 +29,7 @@ pub(crate) async fn find_signer(
     let Some((files, signature)) = files.filter(|files| !files.is_empty()).cloned().zip(signature) else {
         return Ok((None, body));
     };
-    let bytes = to_bytes(body, crate::api::BODY_MAX).await.map_err(|error| Problem::new(Kind::TooLarge, error))?;
+    let (bytes, _share) = read_body(backend, parts, body).await?;
     let body = Body::from(bytes.clone());
     let shop = tokio::task::spawn_blocking(move || find_shop(files, &signature, &bytes)).await;
     Ok((shop.ok().flatten().map(Caller::of_signature), body))

@@ -9,42 +9,21 @@ use std::time::Duration;
 
 use axum::body::{Body, Bytes};
 use axum::extract::Request;
-use axum::http::header::{CACHE_CONTROL, CONTENT_LENGTH, CONTENT_TYPE, LOCATION, RETRY_AFTER, WWW_AUTHENTICATE};
+use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, LOCATION, RETRY_AFTER, WWW_AUTHENTICATE};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use futures::StreamExt;
-use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, timeout};
 
 use brigade_kitchen::NodeId;
 
+use super::body::read_body;
 use super::failover::{Repeatable, wait_until_hopeless};
 use crate::http::answer::{LEADER_WAIT, RETRY_PAUSE};
 use crate::http::paths;
 use crate::http::problems::{Kind, NOT_APPLIED_HEADER, Problem};
-use crate::http::state::{Api, LARGE_BODIES_MAX};
-
-/// Maximum size of a request body, in bytes.
-pub(crate) const BODY_BYTES_MAX: usize = 1 << 20;
-/// The routes that take a whole menu, and so a larger body. Only admins get this far.
-const MENU_UPLOADS: [&str; 3] = ["/v1/menu/document", "/v1/menu/previews", "/v1/menu/import-previews"];
-
-/// Maximum size of a body that can be read without a permit, in bytes. Larger bodies must wait for one of `LARGE_BODIES_MAX` permits.
-/// Without this limit, a thousand clients that never finish sending their bodies could take up a gigabyte of memory.
-const SMALL_BODY_BYTES: usize = 64 << 10;
-
-/// A large menu takes more than half of the permits. It can need 200 MB until it is answered, so two would not fit into a small node.
-const MENU_PERMITS: u32 = LARGE_BODIES_MAX as u32 / 2 + 1;
-
-/// Maximum time that a large body waits for a permit.
-const LARGE_BODY_WAIT: Duration = Duration::from_secs(5);
-
-/// When a body is too large, the server reads and discards the rest of it, up to these size and time limits. If the server stopped reading
-/// immediately, the client might not see the response.
-const DRAIN_BYTES_MAX: usize = 32 << 20;
-const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
+use crate::http::state::Api;
 
 /// A request whose first try took longer than this is not sent again, because the second try might exceed the request timeout.
 const REPEAT_WITHIN: Duration = Duration::from_secs(5);
@@ -177,49 +156,4 @@ async fn relay_response(answer: reqwest::Response) -> Result<Response, Problem> 
         headers.into_iter().filter_map(|(name, value)| name.map(|n| (n, value))).filter(|(name, _)| passed(name)),
     );
     Ok(response)
-}
-
-/// Reads the body. For a large body, also returns a permit, which must be held as long as the body is in memory.
-async fn read_body(api: &Api, parts: &Parts, body: Body) -> Result<(Bytes, Option<OwnedSemaphorePermit>), Problem> {
-    let is_menu = MENU_UPLOADS.contains(&parts.uri.path());
-    let bytes_max = if is_menu { brigade_menu::FILE_BYTES_MAX } else { BODY_BYTES_MAX };
-    let declared =
-        parts.headers.get(CONTENT_LENGTH).and_then(|v| v.to_str().ok()).and_then(|v| v.parse::<usize>().ok());
-    let (declared, mut chunks) = (declared.unwrap_or(0), body.into_data_stream());
-    // Allocate memory only for the bytes received, not for the declared length.
-    let (mut bytes, mut permit) = (Vec::new(), None);
-    while let Some(chunk) = chunks.next().await {
-        let chunk =
-            chunk.map_err(|e| Problem::new(Kind::MalformedJson, format!("the request body is incomplete: {e}")))?;
-        // The declared length is checked too, so that an oversized body is refused before it waits for a permit.
-        if declared.max(bytes.len() + chunk.len()) > bytes_max {
-            drop(timeout(DRAIN_TIMEOUT, drain(chunks)).await);
-            let detail = format!("the body is larger than {bytes_max} bytes: send a smaller one");
-            return Err(Problem::new(Kind::TooLarge, detail).with("bytes_max", bytes_max));
-        }
-        if permit.is_none() && bytes.len() + chunk.len() > SMALL_BODY_BYTES {
-            permit = Some(acquire_large_body_permit(api, if is_menu { MENU_PERMITS } else { 1 }).await?);
-        }
-        bytes.extend_from_slice(&chunk);
-    }
-    Ok((bytes.into(), permit))
-}
-
-/// Acquires a permit for a large body. Gives up well before the request times out, so that the client can still be told that nothing was
-/// written.
-async fn acquire_large_body_permit(api: &Api, count: u32) -> Result<OwnedSemaphorePermit, Problem> {
-    let permit = timeout(LARGE_BODY_WAIT, api.0.large_bodies.clone().acquire_many_owned(count)).await;
-    let full =
-        || Problem::new(Kind::TimeLimit, "too many large requests are in progress: try again, or send a smaller one");
-    Ok(permit.map_err(|_| full().not_applied())?.expect("the semaphore is never closed"))
-}
-
-/// Reads and discards the rest of the body. If the connection were closed while the client was still sending, the client would see a reset instead of
-/// the response.
-async fn drain(mut chunks: axum::body::BodyDataStream) {
-    let mut bytes_left = DRAIN_BYTES_MAX;
-    while let Some(Ok(chunk)) = chunks.next().await {
-        let Some(left) = bytes_left.checked_sub(chunk.len()) else { return };
-        bytes_left = left;
-    }
 }

@@ -32,7 +32,7 @@ pub(crate) async fn guard(api: &Api, mut request: Request, next: Next) -> Respon
             request.extensions_mut().insert(caller.clone());
             let is_handled_here = is_handled_here(api, request.uri().path());
             let mut response = match is_handled_here.await {
-                true => next.run(request).await,
+                true => Box::pin(super::body::handle_here(api, request, next)).await.into_response(),
                 false => forward::to_leader(api, request, next).await,
             };
             // Attach the caller to the response, because the `edge` middleware adds the cluster headers only for known callers.

@@ -81,8 +81,8 @@ pub(super) struct Inner {
     pub gate: access::Gate,
     /// The time at which each token was last used, rounded down to the hour, as recorded by this replica.
     pub recorded_uses: access::RecordedUses,
-    /// Semaphore that limits concurrent requests with bodies larger than 64 KiB.
-    pub large_bodies: Arc<Semaphore>,
+    /// The memory for request bodies.
+    pub budget: brigade_web::budget::Budget,
     /// The latest events, shared by all streams and polls.
     pub recent: recent::Recent,
     /// Recent forecasts for open orders.
@@ -107,9 +107,6 @@ pub const CONNECTIONS_MAX: usize = 4_096;
 /// Maximum number of concurrent backups per replica. Each keeps a snapshot of the database open.
 const BACKUPS_MAX: usize = 1;
 
-/// Maximum number of large request bodies that are held in memory at the same time.
-pub(super) const LARGE_BODIES_MAX: usize = 32;
-
 impl Api {
     /// Creates the state, and starts to observe the replica.
     pub(super) fn start(
@@ -128,7 +125,7 @@ impl Api {
             problems: parking_lot::Mutex::default(),
             elsewhere: parking_lot::Mutex::default(),
             recorded_uses: access::RecordedUses::default(),
-            large_bodies: Arc::new(Semaphore::new(LARGE_BODIES_MAX)),
+            budget: brigade_web::budget::Budget::default(),
             backups: Arc::new(Semaphore::new(BACKUPS_MAX)),
             recent: recent::Recent::default(),
             past: past::Past::default(),

@@ -49,8 +49,7 @@ pub(crate) async fn show(
     State(api): State<Api>,
     Query(query): Query<Plain>,
 ) -> Result<Answer<MenuDocumentView>, Problem> {
-    let present = api.read(query.consistency, |kitchen, _| copy_menu(kitchen)).await?;
-    Ok(convert(move || present.map(|(menu, revision)| describe_menu(&menu, revision))).await)
+    convert_menu(api, query.consistency, |(menu, revision)| describe_menu(&menu, revision)).await
 }
 
 /// `PUT /v1/menu/document`: replaces the whole menu. If one dish is refused, nothing changes.
@@ -156,8 +155,18 @@ pub(crate) async fn export(
     State(api): State<Api>,
     Query(MenuExportQuery { format }): Query<MenuExportQuery>,
 ) -> Result<Response, Problem> {
-    let (menu, _) = api.read(Consistency::Linearizable, |kitchen, _| copy_menu(kitchen)).await?.body;
-    Ok(offer_file(convert(move || export_menu(&menu, format)).await, format))
+    let file = convert_menu(api, Consistency::Linearizable, move |(menu, _)| export_menu(&menu, format)).await?;
+    Ok(offer_file(file.body, format))
+}
+
+/// Copies the menu only when the conversion has its turn, so that waiting reads hold no copy.
+async fn convert_menu<T: Send + 'static>(
+    api: Api,
+    consistency: Consistency,
+    work: impl FnOnce((Menu, u64)) -> T + Send + 'static,
+) -> Result<Answer<T>, Problem> {
+    let staleness = api.read(consistency, |_, _| ()).await?.staleness;
+    Ok(convert(move || Answer { staleness, ..api.read_now(|kitchen, _| copy_menu(kitchen)).map(work) }).await)
 }
 
 fn copy_menu(kitchen: &Kitchen) -> (Menu, u64) {
