@@ -1,6 +1,7 @@
 //! Tests the program and its parts through their interfaces. The suites share one test program, so that the product is linked once.
 
 mod access;
+mod brokers;
 mod cli;
 mod config_keys;
 mod ctl;
