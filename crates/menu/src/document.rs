@@ -176,13 +176,19 @@ pub fn encode_without_prices(menu: &Menu) -> String {
 
 /// Returns the size of all expanded dishes in bytes, without expanding them.
 pub(crate) fn measure_recipes(document: &MenuDocument) -> usize {
+    measure_dishes(document).map(|(_, bytes)| bytes).sum()
+}
+
+/// Returns each dish's ID and its expanded size in bytes.
+pub(crate) fn measure_dishes(document: &MenuDocument) -> impl Iterator<Item = (&String, usize)> {
     let measure = |fields: &Fields| serde_json::to_vec(fields).map_or(0, |json| json.len());
-    let measure_shared = |kind: Shared| {
-        let bytes: BTreeMap<&String, usize> =
-            kind.of(document).iter().map(|(id, shared)| (id, measure(shared))).collect();
-        document.dishes.values().flat_map(|dish| kind.list_in(dish)).filter_map(|(id, _)| bytes.get(id)).sum::<usize>()
-    };
-    document.dishes.values().map(measure).chain(Shared::ALL.map(measure_shared)).sum()
+    let shared = Shared::ALL.map(|kind| {
+        (kind, kind.of(document).iter().map(|(id, shared)| (id, measure(shared))).collect::<BTreeMap<_, _>>())
+    });
+    document.dishes.iter().map(move |(id, dish)| {
+        let parts = shared.iter().flat_map(|(kind, bytes)| kind.list_in(dish).filter_map(|(id, _)| bytes.get(id)));
+        (id, measure(dish) + parts.sum::<usize>())
+    })
 }
 
 /// Returns the values that most pizzas have. An empty menu borrows them from the built-in one.

@@ -11,11 +11,13 @@ use brigade_kitchen::backend::configuration::{Fault, check_recipe, read_recipe};
 use brigade_kitchen::{Recipe, RecipeId, Rules};
 
 use crate::coverage::LAW;
-use crate::document::{Shared, describe_recipe, expand_dish, measure_recipes};
+use crate::document::{Shared, describe_recipe, expand_dish, measure_dishes, measure_recipes};
 use crate::sheet::Record;
 use crate::values::read_title;
 use crate::{Coverage, DISHES_MAX, Menu, RECIPES_BYTES_MAX, changes, list_briefly, name_recipe, warnings};
 
+/// A larger dish is refused before it is read, because that copies it several times. No log entry has room for it.
+const DISH_BYTES_MAX: usize = 256 << 10;
 /// Maximum number of errors, and of warnings, in a preview.
 pub(crate) const FINDINGS_MAX: usize = 100;
 
@@ -40,10 +42,15 @@ impl Review {
     }
 
     pub(crate) fn check(mut self, present: &Menu) -> Self {
+        let oversized =
+            measure_dishes(&self.document).find(|(_, bytes)| *bytes > DISH_BYTES_MAX).map(|(id, _)| id.clone());
         if self.document.dishes.len() > DISHES_MAX {
             self.errors.push(Message::new("import.too_many_dishes").with("max", DISHES_MAX).into());
         } else if measure_recipes(&self.document) > RECIPES_BYTES_MAX {
             self.errors.push(Message::new("import.menu_too_large").with("max", RECIPES_BYTES_MAX >> 20).into());
+        } else if let Some(id) = oversized {
+            let why = format!("it is larger than {} KiB", DISH_BYTES_MAX >> 10);
+            self.errors.push(self.blame(&id, &Fault { field: String::new(), why }));
         } else if self.errors.is_empty() {
             self.read_recipes(present);
             self.removed =

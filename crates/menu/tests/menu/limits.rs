@@ -59,3 +59,14 @@ fn damaged_workbook_is_refused_or_read_as_it_was() {
         assert!(!review.errors.is_empty() || review.is_unchanged(), "byte {at}");
     }
 }
+
+#[test]
+fn huge_dish_is_refused_before_it_is_read() {
+    let huge = serde_json::json!({ "title": "Roma", "params": { "x": vec![0; 200_000] } });
+    let own = serde_json::json!({ "dishes": { "roma": huge } });
+    let shared = serde_json::json!({ "options": { "ham": huge }, "dishes": { "roma": { "options": { "ham": {} } } } });
+    for document in [own, shared] {
+        let review = brigade_menu::Review::new(&Menu::new(), serde_json::from_value(document).unwrap());
+        assert!(review.describe_errors().unwrap().contains("larger than 256 KiB"));
+    }
+}
