@@ -3,10 +3,12 @@
 //! The server uses hyper directly, because `axum::serve` does not configure a timer, and hyper's header read timeout has no effect without
 //! one. It supports HTTP/1.1, with or without TLS. For HTTP/2, use a reverse proxy.
 
+mod buffers;
 mod keep_alive;
 
 use std::io;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
@@ -20,6 +22,7 @@ use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::Semaphore;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -27,14 +30,15 @@ use tokio_util::task::TaskTracker;
 use brigade_net::listener::{Listener, Owner, Slot};
 use brigade_net::tls::Acceptor;
 
+use buffers::{LARGE_HEADS_MAX, Rationed};
 use keep_alive::KeepAlive;
 pub use keep_alive::StayConnected;
 
 /// TLS handshake timeout. A connection counts towards `connections_max` even before its handshake is complete.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Maximum size of the request line and headers, in bytes. Also the size of the read buffer for bodies.
-pub(crate) const HEAD_BYTES_MAX: usize = 64 << 10;
+/// Maximum size of the request line and headers, in bytes. Also the size of the read buffer for peers' bodies.
+const HEAD_BYTES_MAX: usize = 64 << 10;
 
 /// Address of the client, stored in the request's extensions. The extensions also contain the connection's `Slot`.
 #[derive(Clone, Copy, Debug)]
@@ -49,18 +53,30 @@ pub struct Limits {
     pub connections_max: usize,
     /// Grace period for in-flight requests to finish after `stop` is cancelled.
     pub stop: Duration,
+    /// True if the clients may be many, so that their read buffers are kept small.
+    pub is_public: bool,
 }
 
 impl Limits {
     /// Returns the limits for a server that accepts connections from other replicas. These connections are few and long-lived.
     pub fn for_peers() -> Self {
-        Self { header_read: Duration::from_secs(120), stop: Duration::from_secs(1), ..Self::default() }
+        Self {
+            header_read: Duration::from_secs(120),
+            stop: Duration::from_secs(1),
+            is_public: false,
+            ..Self::default()
+        }
     }
 }
 
 impl Default for Limits {
     fn default() -> Self {
-        Self { header_read: Duration::from_secs(15), connections_max: 1_024, stop: Duration::from_secs(5) }
+        Self {
+            header_read: Duration::from_secs(15),
+            connections_max: 1_024,
+            stop: Duration::from_secs(5),
+            is_public: true,
+        }
     }
 }
 
@@ -91,9 +107,18 @@ async fn accept_connections(
 ) -> io::Result<()> {
     let mut listener = Listener::new(listener, limits.connections_max);
     let (connections, abort) = (TaskTracker::new(), CancellationToken::new());
+    let large_heads = limits.is_public.then(|| Arc::new(Semaphore::new(LARGE_HEADS_MAX)));
     while let Some((stream, permit)) = stop.run_until_cancelled(listener.accept()).await {
         // Box the future, so that it does not increase the size of every future that wraps it.
-        let serving = Box::pin(open(stream, permit.slot(), acceptor.clone(), router.clone(), limits, stop.clone()));
+        let serving = Box::pin(open(
+            stream,
+            permit.slot(),
+            acceptor.clone(),
+            router.clone(),
+            limits,
+            large_heads.clone(),
+            stop.clone(),
+        ));
         connections.spawn(abort.clone().run_until_cancelled_owned(permit.run(serving)));
     }
     drop(listener);
@@ -111,11 +136,12 @@ async fn open(
     acceptor: Option<Acceptor>,
     router: Router,
     limits: Limits,
+    large_heads: Option<Arc<Semaphore>>,
     stop: CancellationToken,
 ) {
-    let Some(acceptor) = acceptor else { return connection(stream, slot, router, limits, stop).await };
+    let Some(acceptor) = acceptor else { return connection(stream, slot, router, limits, large_heads, stop).await };
     match timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await {
-        Ok(Ok(stream)) => connection(stream, slot, router, limits, stop).await,
+        Ok(Ok(stream)) => connection(stream, slot, router, limits, large_heads, stop).await,
         Ok(Err(error)) => tracing::debug!(%error, "A TLS handshake failed: {error}"),
         Err(_) => tracing::debug!("A TLS handshake timed out"),
     }
@@ -126,10 +152,12 @@ async fn connection(
     slot: Slot,
     router: Router,
     limits: Limits,
+    large_heads: Option<Arc<Semaphore>>,
     stop: CancellationToken,
 ) {
     let keep_alive = KeepAlive::default();
     let timer = keep_alive.clone();
+    let stream = Rationed::new(stream, keep_alive.clone(), large_heads);
     let service = TowerToHyperService::new(router);
     let service = service_fn(move |mut request: Request<Incoming>| {
         slot.assign_owner(Owner::Anonymous);

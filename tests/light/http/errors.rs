@@ -113,7 +113,12 @@ async fn client_with_incomplete_request_header_is_disconnected() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     let router = Api::router(sources(&kitchen.members[&1].node, &stop));
-    let limits = Limits { header_read: Duration::from_millis(300), connections_max: 2, stop: Duration::ZERO };
+    let limits = Limits {
+        header_read: Duration::from_millis(300),
+        connections_max: 2,
+        stop: Duration::ZERO,
+        ..Limits::default()
+    };
     let server = tokio::spawn(serve(listener, router, limits, stop.clone()));
 
     let mut slow = TcpStream::connect(address).await.unwrap();

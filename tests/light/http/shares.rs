@@ -29,7 +29,12 @@ async fn serve_small_api(kitchen: &Kitchen, stop: &CancellationToken) -> SocketA
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     let router = Api::router(Sources { access: closed(), ..sources(&kitchen.members[&1].node, stop) });
-    let limits = Limits { header_read: 100 * PATIENCE, connections_max: CONNECTIONS_MAX, stop: Duration::ZERO };
+    let limits = Limits {
+        header_read: 100 * PATIENCE,
+        connections_max: CONNECTIONS_MAX,
+        stop: Duration::ZERO,
+        ..Limits::default()
+    };
     tokio::spawn(serve(listener, router, limits, stop.clone()));
     address
 }
@@ -128,4 +133,30 @@ async fn unfinished_bodies_are_refused_and_keep_no_request_out() {
             .await
             .expect(StatusCode::CREATED);
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_some_connections_may_have_large_headers() {
+    let kitchen = Kitchen::open(1).await;
+    let ask = async || {
+        let mut connection = TcpStream::connect(kitchen.url(1, "").trim_start_matches("http://")).await.unwrap();
+        let request = format!("GET /livez HTTP/1.1\r\nhost: localhost\r\ncookie: {}\r\n\r\n", "x".repeat(12_000));
+        connection.write_all(request.as_bytes()).await.unwrap();
+        let mut status = [0; 12];
+        timeout(PATIENCE, connection.read_exact(&mut status)).await.expect("the server responds").unwrap();
+        (status, connection)
+    };
+    let mut hoard = Vec::new();
+    for _ in 0..128 {
+        let (status, connection) = ask().await;
+        assert_eq!(&status, b"HTTP/1.1 200");
+        hoard.push(connection);
+    }
+    assert_eq!(&ask().await.0, b"HTTP/1.1 503");
+    let order = client().put(kitchen.url(1, "/v1/orders/a")).header("content-type", "application/json");
+    send(order.body(format!(r#"{{"items": ["margherita"]}}{}"#, " ".repeat(100_000))))
+        .await
+        .expect(StatusCode::CREATED);
+    drop(hoard);
+    timeout(PATIENCE, async { while &ask().await.0 != b"HTTP/1.1 200" {} }).await.expect("the permits return");
 }

@@ -12,8 +12,6 @@ use super::{KIB, MIB};
 const BYTES_MAX: usize = 32 * MIB;
 /// A body of up to this size is not counted. The limit on connections bounds their sum.
 const FREE_BYTES: usize = 8 * KIB;
-/// A larger body also makes its connection's read buffer grow.
-const BUFFER_BYTES: usize = crate::serve::HEAD_BYTES_MAX;
 
 #[derive(Default)]
 pub(super) struct Lobby(Mutex<Table>);
@@ -57,8 +55,8 @@ impl Seat<'_> {
             (table.entered, CancellationToken::new())
         });
         table.remove(*number);
-        table.seats.insert(*number, (bytes + BUFFER_BYTES, eviction.clone()));
-        table.bytes += bytes + BUFFER_BYTES;
+        table.seats.insert(*number, (bytes, eviction.clone()));
+        table.bytes += bytes;
         while table.bytes > BYTES_MAX
             && let Some((_, (freed, oldest))) = table.seats.pop_first()
         {

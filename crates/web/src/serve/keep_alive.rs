@@ -2,7 +2,7 @@
 
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 
@@ -25,7 +25,10 @@ pub(super) struct KeepAlive(Arc<State>);
 
 #[derive(Default)]
 struct State {
-    is_body_read: AtomicBool,
+    is_body_unread: AtomicBool,
+    is_body_dropped: AtomicBool,
+    /// Bytes that have arrived since the end of the last request.
+    head_bytes: AtomicUsize,
     stays_connected: AtomicBool,
 }
 
@@ -34,8 +37,16 @@ pub(super) struct WatchedBody(Incoming, KeepAlive);
 
 impl KeepAlive {
     pub(crate) fn watch_body(&self, body: Incoming) -> WatchedBody {
-        self.0.is_body_read.store(body.is_end_stream(), Relaxed);
+        self.0.is_body_unread.store(!body.is_end_stream(), Relaxed);
+        self.0.is_body_dropped.store(false, Relaxed);
+        self.0.head_bytes.store(0, Relaxed);
         WatchedBody(body, self.clone())
+    }
+
+    /// Counts bytes that have arrived. Returns the size of the next request's head so far, which is 0 while a body arrives.
+    pub(super) fn count_head_bytes(&self, count: usize) -> usize {
+        let is_body = self.0.is_body_unread.load(Relaxed) && !self.0.is_body_dropped.load(Relaxed);
+        if is_body { 0 } else { self.0.head_bytes.fetch_add(count, Relaxed) + count }
     }
 
     /// Lets hyper dispose of an unread request body before it sends the response.
@@ -44,7 +55,7 @@ impl KeepAlive {
     /// if it decides first. A client that is not told would send its next request over the same connection, and lose it.
     pub(crate) async fn settle_response(self, response: Response) -> Response {
         self.0.stays_connected.store(response.extensions().get::<StayConnected>().is_some(), Relaxed);
-        if !self.0.is_body_read.load(Relaxed) {
+        if self.0.is_body_unread.load(Relaxed) {
             tokio::task::yield_now().await;
         }
         response
@@ -70,6 +81,13 @@ impl Timer for KeepAlive {
     }
 }
 
+/// hyper skips or cuts off the rest of the body, so the next bytes belong to a head.
+impl Drop for WatchedBody {
+    fn drop(&mut self) {
+        self.1.0.is_body_dropped.store(true, Relaxed);
+    }
+}
+
 impl Body for WatchedBody {
     type Data = Bytes;
     type Error = hyper::Error;
@@ -77,7 +95,7 @@ impl Body for WatchedBody {
     fn poll_frame(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<hyper::Result<Frame<Bytes>>>> {
         let Self(body, KeepAlive(state)) = &mut *self;
         let frame = ready!(Pin::new(&mut *body).poll_frame(context));
-        state.is_body_read.store(body.is_end_stream(), Relaxed);
+        state.is_body_unread.store(frame.is_some() && !body.is_end_stream(), Relaxed);
         Poll::Ready(frame)
     }
 
