@@ -11,8 +11,13 @@ use axum::http::header::{AUTHORIZATION, CONTENT_TYPE};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, Uri};
 use serde::de::DeserializeOwned;
+use tokio::runtime::{Handle, RuntimeFlavor};
+use tokio::task::block_in_place;
 
 use brigade_api::json;
+
+/// A document of up to this size is parsed too quickly to delay other tasks.
+const QUICK_BYTES_MAX: usize = 8 << 10;
 
 /// Tells a client what to do if its request has no `Idempotency-Key` header.
 pub const SEND_KEY: &str =
@@ -95,7 +100,21 @@ pub fn parse_json<T: DeserializeOwned>(headers: &HeaderMap, bytes: &[u8]) -> Res
             Err(error) => Fault::Malformed(error),
         });
     }
-    json::parse(bytes).map_err(classify_error)
+    run_parser(bytes, || json::parse(bytes)).map_err(classify_error)
+}
+
+/// Before the work on a large document, gives this thread's other tasks to a new one. A few such documents would otherwise occupy every
+/// thread of the runtime, and orders and heartbeats would wait.
+fn run_parser<T>(bytes: &[u8], work: impl FnOnce() -> T) -> T {
+    let is_shared =
+        || Handle::try_current().is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::MultiThread);
+    if bytes.len() <= QUICK_BYTES_MAX || !is_shared() {
+        return work();
+    }
+    // The erased type lets all callers share one copy of the runtime's code.
+    let mut result = None;
+    block_in_place(Box::new(|| result = Some(work())) as Box<dyn FnOnce()>);
+    result.expect("the work has run")
 }
 
 fn classify_error(error: serde_json::Error) -> Fault {
@@ -112,13 +131,15 @@ pub fn parse_edited_json<T: DeserializeOwned>(
     bytes: &[u8],
     edit: impl FnOnce(&mut serde_json::Map<String, serde_json::Value>) -> bool,
 ) -> Result<T, Fault> {
-    let mut fields = parse_json(headers, bytes)?;
-    if edit(&mut fields) {
-        json::convert_edited(fields.into(), bytes).map_err(classify_error)
-    } else {
-        drop(fields);
-        parse_json(headers, bytes)
-    }
+    run_parser(bytes, || {
+        let mut fields = parse_json(headers, bytes)?;
+        if edit(&mut fields) {
+            json::convert_edited(fields.into(), bytes).map_err(classify_error)
+        } else {
+            drop(fields);
+            parse_json(headers, bytes)
+        }
+    })
 }
 
 fn is_json(headers: &HeaderMap) -> bool {

@@ -55,6 +55,18 @@ pub struct Share {
     _permit: Option<Arc<OwnedSemaphorePermit>>,
 }
 
+/// A body that keeps its share.
+struct File {
+    bytes: Vec<u8>,
+    _share: Share,
+}
+
+impl AsRef<[u8]> for File {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
+    }
+}
+
 /// Why a body was not accepted. No handler has seen it.
 #[derive(Debug, thiserror::Error)]
 pub enum BodyError {
@@ -90,7 +102,10 @@ impl Budget {
         let cost =
             if allowance.is_menu { usize::MAX } else { COPIES.saturating_mul(estimate_memory(&bytes) + bytes.len()) };
         let share = seat.run_until_evicted(self.reserve(cost)).await.flatten().ok_or(BodyError::Busy)?;
-        Ok((bytes.into(), share))
+        // A conversion on another thread outlives a request that has timed out, and keeps its file.
+        let bytes =
+            if allowance.is_menu { Bytes::from_owner(File { bytes, _share: share.clone() }) } else { bytes.into() };
+        Ok((bytes, share))
     }
 
     /// Allocates memory only for the bytes that arrive, and not for the declared length.
@@ -189,7 +204,7 @@ mod tests {
     #[tokio::test]
     async fn menu_runs_alone_however_small_its_file() {
         let budget = open_budget();
-        let first = budget.read("PK".into(), MENU).await.unwrap();
+        let (first, _) = budget.read("PK".into(), MENU).await.unwrap();
         assert!(matches!(budget.read("PK".into(), MENU).await, Err(BodyError::Busy)));
         assert!(matches!(budget.read(repeat_object(8_000), JSON).await, Err(BodyError::Busy)));
         let budget = Budget { wait: Duration::from_secs(600), ..budget };
