@@ -1,9 +1,10 @@
-//! Tests that one client can't use up a replica's connections or event streams.
+//! Tests that one client can't use up a replica's connections, event streams or memory.
 
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use brigade_controller::http::{Api, Limits, Sources, serve};
+use futures::{StreamExt, stream};
 use reqwest::StatusCode;
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -28,7 +29,12 @@ async fn serve_small_api(kitchen: &Kitchen, stop: &CancellationToken) -> SocketA
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     let router = Api::router(Sources { access: closed(), ..sources(&kitchen.members[&1].node, stop) });
-    let limits = Limits { header_read: 100 * PATIENCE, connections_max: CONNECTIONS_MAX, stop: Duration::ZERO };
+    let limits = Limits {
+        header_read: 100 * PATIENCE,
+        connections_max: CONNECTIONS_MAX,
+        stop: Duration::ZERO,
+        ..Limits::default()
+    };
     tokio::spawn(serve(listener, router, limits, stop.clone()));
     address
 }
@@ -101,4 +107,56 @@ async fn token_gets_only_its_share_of_streams_and_polls() {
     streams.pop();
     let freed = async { while send(get("/v1/events?wait=0", ADMIN)).await.status != StatusCode::OK {} };
     timeout(PATIENCE, freed).await.expect("a closed stream no longer counts towards the limit");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn unfinished_bodies_are_refused_and_keep_no_request_out() {
+    let kitchen = Kitchen::open(1).await;
+    let mut stalled = tokio::task::JoinSet::new();
+    for _ in 0..40 {
+        let chunk = stream::iter([Ok::<_, std::io::Error>(vec![b' '; 1_000_000])]);
+        stalled.spawn(
+            client()
+                .put(kitchen.url(1, "/v1/recipes/slow"))
+                .body(reqwest::Body::wrap_stream(chunk.chain(stream::pending())))
+                .send(),
+        );
+    }
+    let refused = stalled.join_next().await.unwrap().unwrap().unwrap();
+    assert_eq!(refused.status(), 503);
+    assert!(refused.headers().contains_key("retry-after"));
+    assert!(refused.headers().contains_key("brigade-not-applied"));
+    for (id, padding) in [("small", 0), ("large", 900_000)] {
+        let request =
+            client().put(kitchen.url(1, &format!("/v1/orders/{id}"))).header("content-type", "application/json");
+        send(request.body(format!(r#"{{"items": ["margherita"]}}{}"#, " ".repeat(padding))))
+            .await
+            .expect(StatusCode::CREATED);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_some_connections_may_have_large_headers() {
+    let kitchen = Kitchen::open(1).await;
+    let ask = async || {
+        let mut connection = TcpStream::connect(kitchen.url(1, "").trim_start_matches("http://")).await.unwrap();
+        let request = format!("GET /livez HTTP/1.1\r\nhost: localhost\r\ncookie: {}\r\n\r\n", "x".repeat(12_000));
+        connection.write_all(request.as_bytes()).await.unwrap();
+        let mut status = [0; 12];
+        timeout(PATIENCE, connection.read_exact(&mut status)).await.expect("the server responds").unwrap();
+        (status, connection)
+    };
+    let mut hoard = Vec::new();
+    for _ in 0..128 {
+        let (status, connection) = ask().await;
+        assert_eq!(&status, b"HTTP/1.1 200");
+        hoard.push(connection);
+    }
+    assert_eq!(&ask().await.0, b"HTTP/1.1 503");
+    let order = client().put(kitchen.url(1, "/v1/orders/a")).header("content-type", "application/json");
+    send(order.body(format!(r#"{{"items": ["margherita"]}}{}"#, " ".repeat(100_000))))
+        .await
+        .expect(StatusCode::CREATED);
+    drop(hoard);
+    timeout(PATIENCE, async { while &ask().await.0 != b"HTTP/1.1 200" {} }).await.expect("the permits return");
 }
