@@ -12,7 +12,7 @@ use std::process::ExitCode;
 use clap::{Args, Subcommand};
 
 use brigade_ctl::access::{audit, tokens, webhooks};
-use brigade_ctl::cluster::{backend, certs, invitations, upgrade};
+use brigade_ctl::cluster::{backend, certs, configuration, invitations, upgrade};
 use brigade_ctl::devices::{drain, holds, incidents};
 use brigade_ctl::health::{alarm, status, top};
 use brigade_ctl::menu::{hours, ingredients, recipes};
@@ -98,6 +98,8 @@ pub enum Action {
     Events(events::Events),
     /// Show the nodes, change cluster membership, or transfer leadership.
     Cluster(Noun<cluster::Cluster>),
+    /// Show or change the configuration that all nodes follow.
+    Config(Noun<configuration::Configuration>),
     /// Show, prepare or finish an upgrade, or take a turn to reboot.
     Upgrade(Noun<upgrade::Upgrade>),
     /// Back up the whole kitchen to one file.
@@ -225,6 +227,7 @@ async fn dispatch(command: Command, out: Out<'_>) -> Result<(), Failure> {
         Action::FoodSafety(noun) => food_safety::run(&session, noun.into_verb(), out).await,
         Action::Events(events) => events::run(&session, events, out).await,
         Action::Cluster(noun) => cluster::run(&session, noun.into_verb(), out).await,
+        Action::Config(noun) => configuration::run(&session, noun.into_verb(), out).await,
         Action::Upgrade(noun) => upgrade::run(&session, noun.into_verb(), LocalNode::find_id, out).await,
         Action::Backup(action) => backup::back_up(&session, action, out).await,
         Action::Verify(action) => backup::verify(&session, &action, out),

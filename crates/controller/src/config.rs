@@ -12,12 +12,14 @@ mod broker_user;
 mod check;
 pub mod declared;
 pub mod document;
+mod edit;
 mod embedded_access;
 pub(crate) mod enrolment;
 pub mod environment;
 pub mod error;
 pub mod shared;
 mod signing;
+pub(crate) mod stored;
 pub(crate) mod traces;
 
 use std::collections::BTreeMap;
@@ -43,6 +45,7 @@ pub use backend_link::{BackendConfig, Mode};
 pub use broker_user::BrokerUser;
 pub use embedded_access::EmbeddedAccess;
 pub use error::Error;
+pub use stored::{InForce, StoredConfig};
 
 /// `BRIGADE_*` environment variables that are used by `brigade ctl` and the tests, and are not configuration keys.
 const NON_CONFIG_KEYS: [&str; 11] = [
@@ -59,7 +62,7 @@ const NON_CONFIG_KEYS: [&str; 11] = [
     "token",
 ];
 
-/// A controller's configuration.
+/// A controller's configuration. For the fields that `StoredConfig` has too, it gives only a kitchen's first values.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Config {
@@ -133,7 +136,7 @@ pub struct Config {
     /// Lets nodes and devices join with a code. `brigade init` and `brigade join` write this section.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub enrolment: Option<enrolment::Options>,
-    /// Maximum baking time while this node is in charge, in milliseconds. API requests can't raise it.
+    /// Maximum baking time, in milliseconds.
     #[serde(default = "bake_ms_max")]
     pub bake_ms_max: Millis,
     /// Days for which a closed order keeps its guest's name, phone number, notes and allergy. 0 sets no limit.

@@ -8,6 +8,7 @@ mod chronicle;
 mod enrolled;
 mod printing;
 mod retention;
+mod settings;
 mod supervisor;
 pub mod syslog;
 pub mod traces;
@@ -27,7 +28,7 @@ use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
 use tracing::{error, info, warn};
 
-use crate::config::{BackendConfig, Config, Mode};
+use crate::config::Config;
 use crate::enrolment::roster::Roster;
 use crate::enrolment::{neighbours, renewal};
 use crate::http;
@@ -107,8 +108,13 @@ async fn serve(config: Arc<Config>, watcher: Option<Arc<Watcher>>, stop: &Cancel
     let (peers_dialer, dialer) = dialers(tls.as_ref());
     let (acceptor, peers_acceptor) = tls.as_ref().map(|tls| (tls.acceptor.clone(), tls.peers_acceptor.clone())).unzip();
 
+    let options = config.leader_options();
+    let in_force = options.in_force.clone();
+    node.with_kitchen(|kitchen| in_force.refresh(kitchen));
     let reload_broker = broker.as_ref().map(Broker::reloader);
     let mut supervisor = Supervisor::new(node.clone(), broker);
+    let input = (node.clone(), in_force.clone(), webhook_sender.clone());
+    supervisor.spawn_observer("settings", input, |(node, in_force, sender)| settings::follow(node, in_force, sender));
     let recorder = Arc::new(HeartbeatRecorder::default());
     let status = Arc::new(watch::Sender::new(leader::Status { node: config.node, ..leader::Status::default() }));
     if let Some(chronicle) = chronicle {
@@ -128,7 +134,7 @@ async fn serve(config: Arc<Config>, watcher: Option<Arc<Watcher>>, stop: &Cancel
     }
     let (handovers, requests) = mpsc::channel(4);
     let roster = Roster { node: node.clone(), config: config.clone(), handovers: handovers.clone() };
-    enrolled::spawn_duties(&mut supervisor, roster, reload_broker, (&peers_dialer, &status), stop);
+    enrolled::spawn_duties(&mut supervisor, roster, reload_broker, (&peers_dialer, &status, &in_force), stop);
     let sources = |stop| http::Sources {
         node: node.clone(),
         handovers,
@@ -136,8 +142,7 @@ async fn serve(config: Arc<Config>, watcher: Option<Arc<Watcher>>, stop: &Cancel
         cluster: describe_cluster(&config),
         dialer: dialer.clone(),
         access: access.clone(),
-        polled: config.backend.as_ref().filter(|b| b.mode == Mode::Poll).map(BackendConfig::change_limits),
-        webhooks: config.webhooks.clone(),
+        in_force: in_force.clone(),
         more_metrics: Some(Arc::new(telemetry::record())),
         stop,
     };
@@ -147,11 +152,9 @@ async fn serve(config: Arc<Config>, watcher: Option<Arc<Watcher>>, stop: &Cancel
     supervisor.spawn_observer("control", (common.clone(), recorder.clone()), |((node, dialer, status), recorder)| {
         leader::control::follow(node, dialer, recorder, status)
     });
-    supervisor.spawn_observer(
-        "backend-contact",
-        (common, config.backend.clone()),
-        |((node, dialer, status), backend)| contact::follow(node, dialer, status, backend),
-    );
+    supervisor.spawn_observer("backend-contact", (common, in_force.clone()), |((node, dialer, status), in_force)| {
+        contact::follow(node, dialer, status, in_force)
+    });
     if config.enrolment.is_none() {
         supervisor.spawn("admin-token", (node.clone(), access), |(node, access), stop| {
             http::access::ensure_admin_token(node, access, stop)
@@ -159,19 +162,16 @@ async fn serve(config: Arc<Config>, watcher: Option<Arc<Watcher>>, stop: &Cancel
     }
     supervisor
         .spawn("webhooks", (node.clone(), webhook_sender), |(node, sender), stop| webhooks::run(node, sender, stop));
-    supervisor
-        .spawn_observer("printing", (node.clone(), config.site.clone()), |(node, site)| printing::run(node, site));
-    supervisor.spawn_observer("retention", (node.clone(), config.guests_keep_days), |(node, days)| {
-        retention::run(node, days)
-    });
+    let input = (node.clone(), in_force);
+    supervisor.spawn_observer("printing", input.clone(), |(node, in_force)| printing::run(node, in_force));
+    supervisor.spawn_observer("retention", input, |(node, in_force)| retention::run(node, in_force));
     spawn_optional_services(&mut supervisor, &config, &node);
     if let Some(watcher) = watcher {
         let input = (watcher, upkeep.clone(), stop.clone());
         supervisor.spawn_observer("program", input, |(watcher, upkeep, stop)| watcher.run(upkeep, stop));
     }
     supervisor.spawn_observer("upkeep", upkeep, Upkeep::run);
-    let options =
-        leader::Options { signing_key, broker_dialer: dialer, peer_dialer: peers_dialer, ..config.leader_options() };
+    let options = leader::Options { signing_key, broker_dialer: dialer, peer_dialer: peers_dialer, ..options };
     let leading = leader::run(Arc::new(options), node, recorder, status, requests, stop.clone());
     let leading = Task::essential("leader", task::fail_unless_stopped("leader", leading, stop.clone())).spawn();
     info!("Node {} of kitchen {} is listening on {api_address}", config.node, config.kitchen);
@@ -180,7 +180,7 @@ async fn serve(config: Arc<Config>, watcher: Option<Arc<Watcher>>, stop: &Cancel
 
 fn describe_cluster(config: &Config) -> http::ClusterInfo {
     let version = env!("CARGO_PKG_VERSION").to_owned();
-    http::ClusterInfo { kitchen: config.kitchen.to_string(), site: config.site.clone(), version }
+    http::ClusterInfo { kitchen: config.kitchen.to_string(), version }
 }
 
 /// Starts the export of traces and audit records, if they are configured.

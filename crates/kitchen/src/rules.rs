@@ -14,6 +14,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::command::Command;
+use super::enrolment::EnrolmentChange;
 use super::orders::printing::{PrintStep, PrinterFault};
 use super::{Decision, OrderChange};
 
@@ -39,6 +40,8 @@ impl Rules {
     pub const ALL_CLEAR: Self = Self(12);
     /// A lock puts the robots on hold that are still moving in its station (`people::locks`).
     pub const STOPPING_LOCKS: Self = Self(12);
+    /// The nodes' files give a stored setting only its first value, and a command changes it (`enrolment::settings`).
+    pub const STORED_SETTINGS: Self = Self(12);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(12);
 }
@@ -76,6 +79,8 @@ predicates! {
     holds_robots_for_locks: Self::STOPPING_LOCKS,
     /// The end of a hold withdraws a request to empty an oven, instead of locking that oven.
     returns_removals_to_robots: Self::STOPPING_LOCKS,
+    /// A stored setting no longer follows the nodes' files.
+    stores_settings: Self::STORED_SETTINGS,
     /// The retention spares an order that has been assigned again, or opened again.
     spares_repeated_orders: Self(12),
     /// A printer's fault can be a label that waits to be taken, or one that is too short.
@@ -103,6 +108,7 @@ impl Command {
             Self::ChangeOrder { change: OrderChange::Confirm(_), .. } => Rules::DOUBTS,
             Self::TakeAssignment(assigned) if assigned.is_restored => Rules::DOUBTS,
             Self::DecideIncident { decision: Decision::Keep | Decision::Remove, .. } => Rules::KEPT_PRECAUTIONS,
+            Self::ChangeEnrolment(EnrolmentChange::StoreSettings(_)) => Rules::STORED_SETTINGS,
             Self::FollowRecipe(_) => Rules::FOLLOWED_RECIPES,
             Self::RecordPrinting(PrintStep::Judge(Some(PrinterFault::LabelWaits | PrinterFault::ShortLabel))) => {
                 Rules(12)

@@ -7,9 +7,11 @@ use serde_json::Value;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Scope {
+    /// The kitchen stores the value, and a file gives only the first one.
+    Stored,
     /// All have the same value, and a new machine inherits it.
     Shared,
-    /// All have the same value, but it weakens or grants access, so only a person may set it.
+    /// All have the same value, but no machine inherits it, for example because it weakens or grants access.
     Equal,
     Local,
 }
@@ -25,11 +27,17 @@ pub struct Key {
     pub is_secret: bool,
     /// True if the key names a file that the server reads.
     pub is_file: bool,
+    /// True if machines with different values still do the same work.
+    pub may_differ: bool,
 }
 
 impl Key {
     pub const fn shared(name: &'static str) -> Self {
-        Self { name, scope: Scope::Shared, is_secret: false, is_file: false }
+        Self { name, scope: Scope::Shared, is_secret: false, is_file: false, may_differ: false }
+    }
+
+    pub const fn stored(name: &'static str) -> Self {
+        Self { scope: Scope::Stored, ..Self::shared(name) }
     }
 
     pub const fn equal(name: &'static str) -> Self {
@@ -37,7 +45,11 @@ impl Key {
     }
 
     pub const fn local(name: &'static str) -> Self {
-        Self { scope: Scope::Local, ..Self::shared(name) }
+        Self { scope: Scope::Local, ..Self::shared(name).advisory() }
+    }
+
+    pub const fn advisory(self) -> Self {
+        Self { may_differ: true, ..self }
     }
 
     pub const fn secret(self) -> Self {

@@ -8,10 +8,12 @@ use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 use brigade_api::kitchen::upkeep::{BackupRequestView, BackupsView, NodeUpkeepView};
-use brigade_controller::config::shared::select_inherited;
+use brigade_controller::config::StoredConfig;
+use brigade_controller::config::shared::{list_inherited, select_inherited};
 use brigade_ctl::output::table::pairs;
 use brigade_ctl::output::time::format_wall;
 use brigade_ctl::{Failure, Out, Session, parse, text};
+use brigade_kitchen::enrolment::NodeSettings;
 use brigade_net::exit::format_error;
 use brigade_replica::backup;
 
@@ -76,16 +78,16 @@ pub(super) fn rehearse(session: &Session, file: &Path, out: Out<'_>) -> Result<(
     let copy = backup::verify(file)?;
     let data_dir = rehearse_restore(&name, file, scratch.path()).map_err(|why| Failure::Node(format_error(&why)))?;
     let kitchen = backup::read_restored_state(&data_dir).map_err(|why| Failure::File { path: file.to_owned(), why })?;
-    let enrolment = kitchen.enrolment();
-    let stored = enrolment.settings().map(|all| all.kitchen.clone()).unwrap_or_default();
+    let stored = StoredConfig::read(&kitchen).map_err(|why| Failure::Node(why.to_string()))?;
+    let settings = list_inherited(&kitchen, NodeSettings::new()).into_iter().chain(stored.list_settings()).collect();
     let said = json!({
         "file": file, "kitchen": name, "wall": copy.wall, "index": copy.index,
         "dishes": kitchen.recipes().map(|recipe| recipe.id.as_str()).collect::<Vec<_>>(),
         "devices": kitchen.devices().count(), "open_orders": kitchen.orders().count(), "archived_orders": copy.archived_orders,
         "food_safety_records": copy.food_safety_records, "tokens": kitchen.tokens().count(),
         "webhooks": kitchen.webhooks().values().map(|row| &row.webhook.id).collect::<Vec<_>>(),
-        "backend": enrolment.backend().map(|link| link.urls.clone()).unwrap_or_default(),
-        "settings": select_inherited(stored, kitchen.rules()).into_keys().collect::<Vec<_>>(),
+        "backend": stored.find_link().map(|link| link.urls).unwrap_or_default(),
+        "settings": select_inherited(settings, kitchen.rules()).into_keys().collect::<Vec<_>>(),
     });
     session.print(out, &said, show_rehearsal)?;
     match kitchen.recipes().next() {

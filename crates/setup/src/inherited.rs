@@ -12,7 +12,7 @@ use brigade_api::kitchen::enrolment::NodeGrant;
 use brigade_api::kitchen::upkeep::COPY_COMMAND;
 use brigade_controller::config::Config;
 use brigade_controller::config::declared::find_key;
-use brigade_controller::config::shared::select_inherited;
+use brigade_controller::config::shared::{POLLED, select_inherited};
 use brigade_kitchen::Rules;
 use brigade_kitchen::enrolment::NodeSettings;
 use brigade_kitchen::text::escape_controls;
@@ -43,6 +43,7 @@ pub(crate) struct Inherited {
     declined: Option<toml::Value>,
     /// The keys that name a file of the old machine, because its content could not travel.
     pub missing_files: Vec<String>,
+    is_polled: bool,
 }
 
 impl Inherited {
@@ -53,6 +54,7 @@ impl Inherited {
 
     /// Ignores the keys that are not shared, and writes the files that the others name. `voucher` is the hash in the code.
     pub(crate) fn adopt(settings: NodeSettings, home: &Home, consent: &Consent, voucher: Option<&str>) -> Result<Self> {
+        let is_polled = settings.contains_key(POLLED);
         let known = select_inherited(settings, Rules::OLDEST).into_iter();
         let mut values: BTreeMap<String, toml::Value> =
             known.filter_map(|(key, json)| Some((key, serde_json::from_str(&json).ok()?))).collect();
@@ -73,7 +75,7 @@ impl Inherited {
         }
         let is_vouched = values.get(COPY_COMMAND).and_then(toml::Value::as_str).map(hash_command).as_deref() == voucher;
         let declined = if consent.keep_copy_command || is_vouched { None } else { values.remove(COPY_COMMAND) };
-        Ok(Self { values, declined, missing_files })
+        Ok(Self { values, declined, missing_files, is_polled })
     }
 
     /// Moves the settings for which a grant has fields into it.
@@ -114,7 +116,7 @@ impl Inherited {
         if !self.values.is_empty() {
             println!("Took the kitchen's settings: {}.", self.values.keys().cloned().collect::<Vec<_>>().join(", "));
         }
-        if self.values.get("backend.mode").and_then(toml::Value::as_str) == Some("poll") {
+        if self.is_polled || self.values.get("backend.mode").and_then(toml::Value::as_str) == Some("poll") {
             println!("{POLLED_ADVICE}");
         }
         let show = |command: &toml::Value| escape_controls(&format!("copy_command = {command}"));

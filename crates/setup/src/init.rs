@@ -10,12 +10,14 @@ use serde_json::{Value, json};
 
 use brigade_api::kitchen::enrolment::{InvitedView, NodeGrant};
 use brigade_api::kitchen::upgrade::Restarts;
-use brigade_controller::config::shared::select_inherited;
-use brigade_controller::config::{Config, SiteConfig};
+use brigade_api::kitchen::upkeep::ConfigurationView;
+use brigade_controller::config::shared::list_inherited;
+use brigade_controller::config::{Config, SiteConfig, StoredConfig};
 use brigade_controller::enrolment::keys::{self, NodeSecrets, Recipient};
 use brigade_controller::enrolment::timers::{SYNC_MS_MAX, choose_timers, measure_sync_ms};
 use brigade_controller::node;
 use brigade_kitchen as kitchen;
+use brigade_kitchen::enrolment::NodeSettings;
 use brigade_net::address::parse_movable;
 use brigade_net::discovery::Group;
 use brigade_net::exit::exit_code;
@@ -75,6 +77,8 @@ pub async fn run(args: Args) -> ExitCode {
             let node = LocalNode::read(&home.config).context("the configuration has no [enrolment] section")?;
             if args.restore.is_none() {
                 switch_restarts_on(&node).await?;
+            } else if args.time_zone.is_some() {
+                replace_time_zone(&node, &args.choose_time_zone()?).await?;
             }
             print_invitations(&args.kitchen, &home, &node).await?;
         }
@@ -148,10 +152,16 @@ impl Args {
             let (_, config) = compose_configuration(home, &grant, &ports, &inherited, false)?;
             let restored = backup::restore(file, &config.raft_options(), None)?;
             let kitchen = backup::read_state(file)?;
-            let stored = kitchen.enrolment().settings().map(|all| all.kitchen.clone()).unwrap_or_default();
-            let mut settings = select_inherited(stored, kitchen.rules());
+            let mut settings = list_inherited(&kitchen, NodeSettings::new());
             settings.retain(|key, _| key != "site.time_zone" || self.time_zone.is_none());
             inherited = Inherited::adopt(settings, home, &self.consent, None)?;
+            let stored = StoredConfig::read(&kitchen)?;
+            inherited.missing_files.extend(stored.list_unstored_files());
+            inherited.missing_files.sort();
+            inherited.missing_files.dedup();
+            if self.time_zone.is_none() && kitchen.enrolment().list_stored_settings().contains_key("site.time_zone") {
+                grant.time_zone = stored.site.time_zone;
+            }
             inherited.complete_grant(&mut grant);
             grant.incarnation = restored.incarnation;
         }
@@ -210,6 +220,19 @@ async fn switch_restarts_on(node: &LocalNode) -> Result<()> {
         ensure!(cluster["tenure"]["in_charge"] == true, "the node is not in charge yet");
         let request = node.request(Method::PUT, &format!("{}/v1/upgrade/restarts", node.urls[0]))?;
         read_response::<Value>(request.json(&json!({ "restarts": Restarts::AnyTime }))).await?;
+        Ok(())
+    };
+    retry(PATIENCE, attempt).await.context(NOT_READY)
+}
+
+/// The file is not enough for UTC: a key with its default counts as missing, and the backup's zone would stay.
+async fn replace_time_zone(node: &LocalNode, zone: &str) -> Result<()> {
+    let url = format!("{}/v1/cluster/configuration", node.urls[0]);
+    let attempt = async || {
+        if node.get::<ConfigurationView>(&url).await?.values["site.time_zone"] != zone {
+            let request = node.request(Method::PATCH, &url)?;
+            read_response::<Value>(request.json(&json!({ "values": { "site.time_zone": zone } }))).await?;
+        }
         Ok(())
     };
     retry(PATIENCE, attempt).await.context(NOT_READY)

@@ -12,7 +12,7 @@ use axum::http::request::Builder;
 use tokio::time::timeout;
 
 use brigade_api::kitchen::cluster::{ClusterView, MemberView, ReadyView};
-use brigade_controller::config::{Config, Mode};
+use brigade_controller::config::Config;
 use brigade_controller::enrolment::keys::{self, CLUSTER_SECRET, SIGNING_KEY};
 use brigade_controller::enrolment::rotation::{PATH, Phase, Report, Request, Step};
 use brigade_ctl::Confirm;
@@ -27,7 +27,7 @@ use super::Domains;
 use super::home::{Home, Server};
 use super::inherited::POLLED_ADVICE;
 use super::local_node::{LocalNode, retry};
-use super::rotate_access::{print_exposed_secrets, revoke_invitations};
+use super::rotate_access::{is_polled, print_exposed_secrets, revoke_invitations};
 
 /// The directory with the new keys, inside the node's key directory.
 const NEW_KEYS: &str = "rotation";
@@ -80,7 +80,7 @@ pub async fn run(args: Args) -> Result<()> {
     std::fs::remove_dir_all(&rotation.new_keys)?;
     let behind = rotation.wait_for_devices(|keys| keys == rotation.public_key, &offline).await?;
     print_result(&std::fs::read_to_string(home.keys().join(CA))?, &offline, &behind.into_keys().collect::<Vec<_>>());
-    if Config::read(&home.config)?.backend.is_some_and(|backend| backend.mode == Mode::Poll) {
+    if is_polled(&rotation.api).await? {
         println!("\nThe kitchen gets no online orders until its backend has the new CA.\n{POLLED_ADVICE}");
     }
     print_exposed_secrets(&rotation.api).await

@@ -43,6 +43,12 @@ pub(crate) async fn revoke_invitations(node: &LocalNode) -> Result<()> {
         .context("the invitations were not revoked, so earlier codes may still work: repeat this command")
 }
 
+/// Returns true if the backend calls the kitchen.
+pub(crate) async fn is_polled(node: &LocalNode) -> Result<bool> {
+    let backend: ConnectionView = read(node, "/v1/backend/connection").await?;
+    Ok(backend.configured && backend.urls.is_empty())
+}
+
 /// Lists what a thief may still know, each with its cure, and asks for a backup of the present state.
 pub(crate) async fn print_exposed_secrets(node: &LocalNode) -> Result<()> {
     let tokens: Items<TokenView> = read(node, "/v1/tokens").await?;

@@ -57,7 +57,8 @@ async fn describe_kitchen(text: &mut String, config: &Config) -> Result<()> {
     };
     let backups: BackupsView = serde_json::from_value(ask("/v1/cluster/backups").await?)?;
     let kitchen = &config.kitchen;
-    writeln!(text, "\nKITCHEN {kitchen}, time zone {}", config.site.time_zone)?;
+    let zone = ask("/v1/kitchen").await?["time_zone"].take();
+    writeln!(text, "\nKITCHEN {kitchen}, time zone {}", zone.as_str().unwrap_or_default())?;
     let own = config.backup.as_ref().and_then(|backup| backup.copy_command.as_deref());
     describe_copies(text, own)?;
     for other in backups.nodes.iter().filter(|other| own.is_none() && other.settings.contains_key(COPY_COMMAND)) {

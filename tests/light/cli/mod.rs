@@ -16,7 +16,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 160] = [
+const COMMANDS: [&str; 164] = [
     "",
     "controller",
     "backend",
@@ -52,6 +52,10 @@ const COMMANDS: [&str; 160] = [
     "ctl orders place",
     "ctl orders cancel",
     "ctl orders edit",
+    "ctl config",
+    "ctl config show",
+    "ctl config set",
+    "ctl config unset",
     "ctl hours",
     "ctl hours show",
     "ctl hours set",

@@ -47,6 +47,7 @@ pub fn body(method: &str, path: &str, settings: &Value) -> Value {
         "/v1/cluster/join" => json!({ "node": 1, "peer": "127.0.0.1:1", "api": "127.0.0.1:1" }),
         "/v1/cluster/maintenance" => json!({ "node": 1, "on": false }),
         "/v1/cluster/address" => json!({ "node": 99, "peer": "127.0.0.1:1", "api": "127.0.0.1:1" }),
+        "/v1/cluster/configuration" => json!({ "values": { "bake_ms_max": 14_400_000 } }),
         "/v1/cluster/leave" => json!({ "node": 99 }),
         "/v1/cluster/replace" => json!({ "node": 98, "with": 99, "peer": "127.0.0.1:1", "api": "127.0.0.1:1" }),
         _ => json!({}),

@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use brigade_controller::config::{InForce, StoredConfig};
 use brigade_controller::http::access::RULES;
 use brigade_controller::http::{Api, Sources};
-use brigade_controller::leader::backend_sync::ChangeLimits;
 use brigade_kitchen::Role;
 use reqwest::StatusCode;
 use serde_json::{Value, json};
@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::http::audit::{body, call_as, id_in};
 use crate::http::doors::{ADMIN, add, closed};
-use crate::http::support::{Kitchen, sources};
+use crate::http::support::{Kitchen, allow_polling, sources};
 
 /// Mutable resources and their GET paths.
 const RESOURCES: [(&str, &str); 5] = [
@@ -32,11 +32,11 @@ fn exchange(role: Role) -> Value {
 }
 
 /// Sends a request to every route as a caller with the given role. Returns the resources that have changed.
-async fn resources_changed_by(role: Role, polled: Option<ChangeLimits>) -> BTreeSet<&'static str> {
+async fn resources_changed_by(role: Role, in_force: InForce) -> BTreeSet<&'static str> {
     let kitchen = Kitchen::with_access(1, closed()).await;
     let stop = CancellationToken::new();
     stop.cancel();
-    let router = Api::router(Sources { access: closed(), polled, ..sources(&kitchen.members[&1].node, &stop) });
+    let router = Api::router(Sources { access: closed(), in_force, ..sources(&kitchen.members[&1].node, &stop) });
     let token = add(&kitchen, "who", role.as_str()).await;
     let margherita = body("PUT", "/v1/recipes/{id}", &Value::Null);
     call_as(&router, ADMIN, "PUT", "/v1/recipes/margherita", Some(margherita)).await;
@@ -70,7 +70,6 @@ async fn resources_changed_by(role: Role, polled: Option<ChangeLimits>) -> BTree
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_role_can_change_only_permitted_resources() {
-    let limits = ChangeLimits { margin_ms: 0, accept_configuration: false };
     let expected: [(Role, &[&str]); 5] = [
         (Role::Viewer, &[]),
         (Role::Operator, &["orders", "holds"]),
@@ -80,25 +79,26 @@ async fn each_role_can_change_only_permitted_resources() {
     ];
     assert_eq!(expected.len(), Role::ALL.len());
     for (role, resources) in expected {
-        assert_eq!(resources_changed_by(role, Some(limits)).await, resources.iter().copied().collect(), "{role}");
+        assert_eq!(
+            resources_changed_by(role, allow_polling(false)).await,
+            resources.iter().copied().collect(),
+            "{role}"
+        );
     }
     assert_eq!(
-        resources_changed_by(Role::Backend, None).await,
+        resources_changed_by(Role::Backend, InForce::new(StoredConfig::default())).await,
         BTreeSet::new(),
         "without poll mode, the backend role must not change anything"
     );
-    let with_configuration = ChangeLimits { accept_configuration: true, ..limits };
-    assert_eq!(
-        resources_changed_by(Role::Backend, Some(with_configuration)).await,
-        BTreeSet::from(["orders", "settings"])
-    );
+    assert_eq!(resources_changed_by(Role::Backend, allow_polling(true)).await, BTreeSet::from(["orders", "settings"]));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn backend_exchange_is_refused_if_polling_is_disabled() {
     let kitchen = Kitchen::with_access(1, closed()).await;
     let stop = CancellationToken::new();
-    let router = Api::router(Sources { access: closed(), polled: None, ..sources(&kitchen.members[&1].node, &stop) });
+    let in_force = InForce::new(StoredConfig::default());
+    let router = Api::router(Sources { access: closed(), in_force, ..sources(&kitchen.members[&1].node, &stop) });
     for method in ["GET", "PUT"] {
         let refused = call_as(&router, ADMIN, method, "/v1/backend/exchange", Some(exchange(Role::Admin))).await;
         assert_eq!(refused["type"], "urn:brigade:problem:not-polled", "{refused}");
@@ -110,8 +110,7 @@ async fn backend_exchange_is_refused_if_polling_is_disabled() {
 async fn exchange_rejects_impossible_versions_and_acknowledgements() {
     let kitchen = Kitchen::with_access(1, closed()).await;
     let stop = CancellationToken::new();
-    let polled = Some(ChangeLimits { margin_ms: 0, accept_configuration: true });
-    let router = Api::router(Sources { access: closed(), polled, ..sources(&kitchen.members[&1].node, &stop) });
+    let router = Api::router(Sources { access: closed(), ..sources(&kitchen.members[&1].node, &stop) });
     for field in ["/acknowledged", "/configuration/version"] {
         let mut sent = exchange(Role::Admin);
         *sent.pointer_mut(field).expect("the field exists") = json!(1_000_000);

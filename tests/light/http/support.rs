@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use brigade_controller::config::{BackendConfig, InForce, StoredConfig};
 use brigade_controller::http::{Api, ClusterInfo, Limits, Sources, access, serve};
 use brigade_controller::leader;
-use brigade_controller::leader::backend_sync::ChangeLimits;
 use brigade_kitchen::recipe::built_in_menu;
 use brigade_kitchen::{Command, NodeId, Rules};
 use brigade_net::tls::Dialer;
@@ -226,17 +226,19 @@ pub fn sources(node: &RaftNode, stop: &CancellationToken) -> Sources {
         handovers: transfer_on_request(node),
         node: node.clone(),
         leader: watch::Sender::new(status).subscribe(),
-        cluster: ClusterInfo {
-            kitchen: "test-kitchen".to_owned(),
-            site: Default::default(),
-            version: "0.0.0".to_owned(),
-        },
+        cluster: ClusterInfo { kitchen: "test-kitchen".to_owned(), version: "0.0.0".to_owned() },
         access: access::Options::open(),
-        polled: Some(ChangeLimits { margin_ms: 0, accept_configuration: true }),
-        webhooks: Default::default(),
+        in_force: allow_polling(true),
         more_metrics: Some(std::sync::Arc::new(brigade_web::telemetry::record())),
         stop: stop.clone(),
     }
+}
+
+/// Returns the settings of a node whose file lets the backend poll.
+pub fn allow_polling(accept_configuration: bool) -> InForce {
+    let backend =
+        BackendConfig { lease_margin_ms: 0, accept_configuration: Some(accept_configuration), ..BackendConfig::poll() };
+    InForce::new(StoredConfig { backend: Some(backend), ..StoredConfig::default() })
 }
 
 /// A response from the API.

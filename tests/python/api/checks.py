@@ -65,6 +65,7 @@ ROLLOUT_RULES = "it is in the past|it needs a group|must be after the start|no k
 # Operations that may refuse a request that matches the schema only for these reasons, which involve several fields or the server's state.
 REASONS = {
     "connect_backend": "the code is incomplete or mistyped",
+    "change_configuration": "does not store the key",
     "put_hours": "overlaps|is not a period|use a date",
     "set_restarts": "set its opening hours first",
     "finish_kitchen_upgrades": "give exactly one of|has no kitchen",

@@ -15,7 +15,7 @@ from boxes import Box
 from clocks import YEAR_S, shift_to_1970
 from kitchen import DEVICES, find_code, invite, read
 from machines import configure, wait_for
-from owner import ALLOW, Phone
+from owner import ALLOW_COMMAND, Phone
 from router import replace_router
 from upkeep import check_finding
 
@@ -148,8 +148,7 @@ def prepare_for_trouble(month, boxes):
         boxes[0], "[backup]", "[backup]\n" + re.search(r"copy_command = .*", read_section(page, heading))[0]
     )
     wait_for("a copy", lambda: boxes[1].start("brigade doctor").prints("the newest copy in another place is 0 h old"))
-    for box in boxes:
-        month.configure(box, "\n[site]", ALLOW + "\n[site]")
+    boxes[0].run(ALLOW_COMMAND)
     read(boxes[0], f"webhooks put phone http://{PHONE}:8099/kitchen --alerts")
 
 

@@ -11,6 +11,7 @@ from machines import wait_for
 from upkeep import check_finding
 
 ALLOW = '\n[webhooks]\nallow = ["10.0.0.0/8", "192.168.0.0/16"]\n'
+ALLOW_COMMAND = """brigade ctl config set 'webhooks.allow=["10.0.0.0/8"]'"""
 
 
 class Phone:
@@ -103,7 +104,8 @@ def alarm_outlives_its_sender_and_follows_a_corrected_address(network):
     extend_configuration(first, first.state / "node.toml", "", ALLOW)
     boxes = [first, network["box2"], network["box3"]]
     for box in boxes[1:]:
-        assert "webhooks.allow" in box.serve(f"brigade join {kitchen.invite(first, 'node')}").output
+        box.serve(f"brigade join {kitchen.invite(first, 'node')}")
+        assert "10.0.0.0/8" in box.run("brigade ctl config")
     kitchen.pair_devices(network, first)
     phone.refused["/kitchen"] = refused = []
     read(first, "webhooks put phone http://10.0.0.1:8099/kitchen --alerts")

@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 import kitchen
-from owner import ALLOW, Phone, extend_configuration
+from owner import ALLOW_COMMAND, Phone, extend_configuration
 from playwright.sync_api import expect, sync_playwright
 
 sys.path.append(str(Path(__file__).parents[1] / "page"))
@@ -62,8 +62,7 @@ def page_opened_by_name_tests_alerts_and_outlives_its_box(network):
     boxes, phone, faults = kitchen.open_boxes(network), Phone(), []
     link = re.search(r"https://\S+#code=\w+", boxes[0].processes[0].output)[0]
     kitchen.pair_devices(network, boxes[0])
-    for box in boxes:
-        extend_configuration(box, box.state / "node.toml", "", ALLOW)
+    boxes[0].run(ALLOW_COMMAND)
     kitchen.read(boxes[0], "webhooks put phone http://10.0.0.1:8099/kitchen --alerts")
     trust_authority(boxes[0])
     # On Linux, Chromium leaves such names to the system's resolver. The `router` tests check the answers to it.
@@ -142,7 +141,7 @@ def list_first_steps(network, box, page):
             network[name].serve(f"brigade join {kitchen.invite(box, 'node')}")
 
     def add_alerts():
-        extend_configuration(box, box.state / "node.toml", "", ALLOW)
+        box.run(ALLOW_COMMAND)
         kitchen.read(box, "webhooks put phone http://10.0.0.1:8099/kitchen --alerts")
         Phone()
         kitchen.read(box, "webhooks test")

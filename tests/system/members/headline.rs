@@ -7,7 +7,7 @@ impl Site {
         self.get(node, "/v1/headline")["text"].as_str().unwrap_or_default().to_owned()
     }
 
-    fn wait_for_headline(&self, node: u64, words: &str) {
+    pub(super) fn wait_for_headline(&self, node: u64, words: &str) {
         let mut last = None;
         wait_for(&format!("node {node} to say {words:?}"), || {
             let headline = self.read_headline(node);

@@ -3,6 +3,7 @@
 mod addresses;
 mod headline;
 mod reports;
+mod settings;
 mod variables;
 
 use std::time::Instant;

@@ -48,6 +48,7 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
         "SHARED_DOORS" => after.attempts().any(|attempt| after.settings().multi_door_ovens.contains(&attempt.device)),
         "ALL_CLEAR" => after.devices().any(|it| it.awaits_all_clear && !it.facts.kind.is_robot()),
         "STOPPING_LOCKS" => after.devices().any(|robot| robot.is_held_by_lock),
+        "STORED_SETTINGS" => !after.enrolment().list_stored_settings().is_empty(),
         _ => panic!("describe the effect of Rules::{rule} here, and add it to the script"),
     }
 }

@@ -243,6 +243,6 @@ pub struct ConnectBody {
 pub struct ConnectionView {
     /// URLs of the backend. Empty if the kitchen has none, or if the backend polls the kitchen.
     pub urls: Vec<String>,
-    /// Whether the connection is set in the configuration file. It can then be changed only there.
+    /// True if the backend polls the kitchen, or if only the nodes' files can change the connection until an upgrade is finished.
     pub configured: bool,
 }

@@ -1,8 +1,9 @@
-//! The state of a kitchen's backups, and its nodes as targets for Prometheus.
+//! The state of a kitchen's backups, its stored settings, and its nodes as targets for Prometheus.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use utoipa::ToSchema;
 
 /// The key of the copy command among a node's settings.
@@ -64,6 +65,26 @@ pub struct NodeUpkeepView {
     pub backend_failure: Option<String>,
     /// Its settings that all nodes need, unless they have their defaults: JSON values by dotted key.
     pub settings: BTreeMap<String, String>,
+    /// The keys in which its file differs from the kitchen's stored settings, or from the other nodes' files.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub differing: Option<Vec<String>>,
+}
+
+/// The settings that the kitchen stores for all its nodes.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct ConfigurationView {
+    /// The values in force, by dotted key, and null for a key without one. The backend's token is shown as `(hidden)`.
+    pub values: BTreeMap<String, Value>,
+}
+
+/// A change of the settings that the kitchen stores.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ConfigurationBody {
+    /// The new values by dotted key, such as `site.time_zone`. Null restores a default, and `"backend": null` removes the backend. A `ca`
+    /// is a text in PEM format.
+    pub values: BTreeMap<String, Value>,
 }
 
 /// A request for a backup on every node.

@@ -5,7 +5,6 @@ use std::net::SocketAddr;
 
 use tracing_subscriber::EnvFilter;
 
-use brigade_kitchen::recipe::SPAN_MS_MAX;
 use brigade_kitchen::{NodeId, Recipe, Refusal, Rules};
 
 use super::{Config, Error, NodeConfig};
@@ -125,15 +124,13 @@ fn timing(config: &Config, faults: &mut Vec<Error>) {
 }
 
 fn values(config: &Config, faults: &mut Vec<Error>) {
-    let (ceiling, incarnation, newest) = (config.bake_ms_max, config.incarnation, Rules::NEWEST);
+    let (incarnation, newest) = (config.incarnation, Rules::NEWEST);
     let rules = [
         (
             !config.data_dir.as_os_str().is_empty(),
             "data_dir is empty: specify a directory that only this node uses".to_owned(),
         ),
-        (config.guests_keep_days <= 36_500, format!("guests_keep_days is {}: use 0 to 36500", config.guests_keep_days)),
         (config.menu.speed > 0, "menu.speed is 0: use 1 for real time".to_owned()),
-        ((1_000..=SPAN_MS_MAX).contains(&ceiling), format!("bake_ms_max is {ceiling}: use 1000 to {SPAN_MS_MAX}")),
         (
             (1..=INCARNATION_MAX).contains(&incarnation),
             format!("incarnation is {incarnation}: use 1 to {INCARNATION_MAX}"),
@@ -151,20 +148,16 @@ fn values(config: &Config, faults: &mut Vec<Error>) {
         let filter = &config.log.filter;
         Error::Value(format!("log.filter is {filter:?}: {error}. A valid example is \"info,openraft=warn\""))
     }));
+    faults.extend(config.select_stored().faults().into_iter().map(Error::Value));
     menu(config, faults);
     let backups = config.backup.as_ref().map(|backup| ("backup.dir", &backup.dir));
     for (key, dir) in [("data_dir", &config.data_dir)].into_iter().chain(backups) {
         faults.extend(brigade_net::input::find_tilde(key, dir).map(Error::Value));
     }
-    faults.extend(config.site.faults().map(Error::Value));
     faults.extend(config.tls.as_ref().and_then(|tls| tls.load().err()));
     faults.extend(config.traces.as_ref().and_then(|traces| traces.fault()).map(Error::Value));
-    let sender = brigade_web::webhook::Sender::new(config.webhooks.clone());
-    faults.extend(sender.err().map(|error| Error::Value(format!("webhooks.ca: {error}"))));
     let listens = config.listen_addresses().ok().map(|(_, api)| api);
     faults.extend(config.access.faults(listens).into_iter().map(Error::Value));
-    let backend = config.backend.as_ref().map(super::BackendConfig::faults).unwrap_or_default();
-    faults.extend(backend.into_iter().map(Error::Value));
     faults.extend(config.backup.iter().flat_map(super::backups::Options::faults).map(Error::Value));
     faults.extend(config.leader_options().settings.check().err().map(|refusal| Error::Value(refusal.to_string())));
 }

@@ -8,21 +8,25 @@ use futures::future::join_all;
 use tokio::sync::watch;
 use tracing::info;
 
-use brigade_kitchen::Command;
-use brigade_kitchen::enrolment::{BackendLink, EnrolmentChange};
+use brigade_kitchen::enrolment::BackendLink;
 use brigade_net::address::{parse_movable, replace_host};
 use brigade_net::discovery::Group;
 use brigade_net::tls::Dialer;
 use brigade_replica::RaftNode;
 
+use crate::config::InForce;
 use crate::leader::Status;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 const ASK_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Runs until this future is dropped.
-pub(crate) async fn follow(node: RaftNode, dir: PathBuf, status: watch::Receiver<Status>) {
-    let read_link = || node.with_kitchen(|kitchen| kitchen.enrolment().backend().cloned());
+pub(crate) async fn follow(node: RaftNode, dir: PathBuf, status: watch::Receiver<Status>, in_force: InForce) {
+    let read_link = || {
+        node.with_kitchen(|kitchen| {
+            in_force.refresh(kitchen).find_link().filter(|_| !in_force.is_backend_in_files(kitchen))
+        })
+    };
     let is_failing = |status: &Status| status.in_charge && status.backend.as_ref().is_some_and(|b| b.error.is_some());
     loop {
         tokio::time::sleep(CHECK_INTERVAL).await;
@@ -30,8 +34,9 @@ pub(crate) async fn follow(node: RaftNode, dir: PathBuf, status: watch::Receiver
         let Some(url) = find_new_url(&link, &dir).await.filter(|_| read_link().as_ref() == Some(&link)) else {
             continue;
         };
-        let change = EnrolmentChange::LinkBackend(Some(BackendLink { urls: vec![url.clone()], ..link }));
-        if node.propose(Command::ChangeEnrolment(change), None).await.is_ok() {
+        let moved = BackendLink { urls: vec![url.clone()], ..link };
+        let command = node.with_kitchen(|kitchen| in_force.plan_link(kitchen, Some(moved)));
+        if node.propose(command, None).await.is_ok() {
             info!("Found the backend at its new address, {url}");
         }
     }

@@ -103,7 +103,7 @@ impl Facts {
         ]
     }
 
-    fn list_invisible_warnings(&self) -> [Option<Finding>; 6] {
+    fn list_invisible_warnings(&self) -> [Option<Finding>; 7] {
         let (cloned, outdated) = (&self.replica.cloned_nodes, &self.replica.outdated_members);
         let old_rules = Message::new("headline.old_rules").with("count", outdated.len()).with("nodes", join(outdated));
         let name_clone = |node| Finding::warn("cloned", Message::new("headline.cloned").with("node", node));
@@ -112,9 +112,19 @@ impl Facts {
             self.backend_problem.map(|problem| Finding::warn("backend", describe_backend_problem(problem))),
             self.judge_nodes(),
             cloned.first().map(|node| name_clone(node).split(cloned)),
+            self.judge_files(),
             self.lacks_spare.then(|| Finding::warn("no_spare", Message::new("headline.no_spare"))),
             (!outdated.is_empty()).then(|| Finding::warn("old_rules", old_rules).split([""])),
         ]
+    }
+
+    fn judge_files(&self) -> Option<Finding> {
+        let describe = |(node, key): &(_, String)| {
+            (format!("{node}"), Message::new("headline.configuration").with("node", node).with("key", key))
+        };
+        let parts: Vec<(String, Message)> = self.replica.differing_files.iter().map(describe).collect();
+        let first = parts.first()?.1.clone();
+        Some(Finding { parts, ..Finding::warn("configuration", first) })
     }
 
     fn judge_nodes(&self) -> Option<Finding> {

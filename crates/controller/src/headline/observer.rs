@@ -56,6 +56,8 @@ pub(crate) struct ReplicaFacts {
     pub outdated_members: Vec<NodeId>,
     pub backend_problem: Option<BackendProblem>,
     pub cloned_nodes: Vec<NodeId>,
+    /// Nodes whose file differs in a key that must match, each with the first such key.
+    pub differing_files: Vec<(NodeId, String)>,
     pub control: Control,
     /// True if the leader is a witness or in maintenance, and therefore instructs no device.
     pub is_leader_sidelined: bool,
@@ -115,6 +117,7 @@ impl Observer {
             outdated_members: if are_rules_held { outdated } else { Vec::new() },
             backend_problem,
             cloned_nodes: Vec::new(),
+            differing_files: Vec::new(),
             is_halted: is_commit_failing || nodes::is_halted(node, &stalls, &missing_members, is_cut_off),
             missing_members,
             stalls,

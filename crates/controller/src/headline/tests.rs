@@ -253,6 +253,7 @@ fn each_problem_is_listed_beside_all_others_with_its_cure_and_its_end() {
         is_member_missing: true,
         missing_members: vec![2, 3],
         cloned_nodes: vec![1],
+        differing_files: vec![(2, "bake_ms_max".to_owned())],
         outdated_members: vec![3],
         ..ReplicaFacts::default()
     };
@@ -281,7 +282,7 @@ fn each_problem_is_listed_beside_all_others_with_its_cure_and_its_end() {
         }
         Vec::from_iter(problems.iter().map(|problem| format!("{}{}", problem.cause, problem.subject))).join(" ")
     };
-    let rest = "menu draining late backend node2 node3 cloned1 no_spare old_rules";
+    let rest = "menu draining late backend node2 node3 cloned1 configuration2 no_spare old_rules";
     let asked = "unanswered disk question.refillcola";
     assert_eq!(list_names(&facts), format!("ovens cannot_cook {asked} slow_nodes devicerobot2 {rest}"));
     (facts.holds, facts.replica.is_cooking_stuck) = (Some(Vec::new()), true);

@@ -1,15 +1,15 @@
 //! Derives the options of the leader's duties from a node's configuration.
 
 use brigade_kitchen::Settings;
-use brigade_kitchen::enrolment::BackendLink;
 use brigade_kitchen::recipe::built_in_menu;
 use brigade_net::tls::Dialer;
 
 use super::Options;
 use super::backend_sync::{self, ChangeLimits};
-use crate::config::{BackendConfig, Config, Mode};
+use crate::config::{BackendConfig, Config, InForce, Mode};
 
 impl Config {
+    /// The stored settings have this file's values, until `Endpoints::extend` replaces them.
     pub fn leader_options(&self) -> Options {
         let is_built_in = self.menu.recipes.is_empty() && !self.menu.start_empty;
         let menu = if is_built_in { built_in_menu() } else { self.menu.recipes.clone() };
@@ -29,6 +29,7 @@ impl Config {
             backend: self.backend.as_ref().map(BackendConfig::options),
             bake_ms_max: self.bake_ms_max,
             site: self.site.clone(),
+            in_force: InForce::new(self.select_stored()),
             settings: Settings { election_max_ms: self.raft.election_max_ms, ..self.settings.clone() },
         }
     }
@@ -50,13 +51,5 @@ impl BackendConfig {
     pub(crate) fn change_limits(&self) -> ChangeLimits {
         let accept_configuration = self.accept_configuration.unwrap_or(self.mode == Mode::Pull);
         ChangeLimits { margin_ms: self.lease_margin_ms, accept_configuration }
-    }
-
-    /// Returns the worker's options for a connection that was made with a code.
-    pub(crate) fn options_for(link: &BackendLink) -> backend_sync::Options {
-        let options = Self::pull(link.urls.clone(), link.token.clone()).options();
-        // `connect` has validated this CA. If it is unreadable anyway, the default dialer accepts no certificate.
-        let dialer = link.ca.as_deref().map(|ca| Dialer::trusting_pem(ca).unwrap_or_default());
-        backend_sync::Options { dialer: dialer.unwrap_or(options.dialer), ..options }
     }
 }

@@ -77,10 +77,12 @@ pub struct Options {
     pub speed: u64,
     /// Settings for a new kitchen.
     pub settings: Settings,
-    /// Maximum baking time while this node is in charge, in milliseconds.
+    /// Maximum baking time, in milliseconds.
     pub bake_ms_max: Millis,
     /// Site configuration. Its time zone is used for the headline shown on tablets.
     pub site: crate::site::SiteConfig,
+    /// The source of `backend`, `bake_ms_max` and `site`.
+    pub in_force: crate::config::InForce,
 }
 
 /// An operator's request for this node to hand over leadership.
@@ -114,7 +116,7 @@ pub async fn run(
         recorder.use_links(connections.links.clone());
         let endpoints = connections.endpoints.clone();
         tokio::select! {
-            () = endpoints.wait_for_change(&node) => {
+            () = endpoints.wait_for_change(&node, &options) => {
                 connections = Connections::open(&options, &node);
                 continue;
             }

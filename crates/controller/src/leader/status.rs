@@ -55,6 +55,8 @@ pub struct Status {
     pub decided_rules: Option<Rules>,
     /// Nodes that run on two machines at once.
     pub cloned_nodes: Vec<NodeId>,
+    /// Nodes whose file differs in a key that must match, each with the first such key.
+    pub differing_files: Vec<(NodeId, String)>,
     /// The public keys that each paired device has last reported to this node, joined by commas.
     pub device_keys: BTreeMap<DeviceId, String>,
 }

@@ -59,7 +59,7 @@ pub enum EndOfTenure {
     Maintenance,
     /// This cluster is reclaiming the devices, which requires a new epoch.
     Renewed,
-    /// A node with a broker has joined or left, or the connection to the backend has changed.
+    /// A node with a broker has joined or left, or a stored setting has changed.
     Reconfigured,
     /// One of the tenure's tasks exited because its proposals are no longer being committed.
     Broken,
@@ -82,7 +82,7 @@ impl fmt::Display for EndOfTenure {
             Self::Slow(_) => "it answers the devices late, and another replica would do better",
             Self::Maintenance => "it is in maintenance",
             Self::Renewed => "it is reclaiming the devices with a new epoch",
-            Self::Reconfigured => "its brokers or its backend have changed",
+            Self::Reconfigured => "its brokers or the kitchen's settings have changed",
             Self::Paused => "it has been paused, and must ask the devices for their state",
             Self::Broken => "its entries are no longer being committed",
         })
@@ -239,7 +239,7 @@ impl Tenure {
             () = stop.cancelled() => EndOfTenure::Stopped,
             Some(request) = requests.recv() => EndOfTenure::Requested(request),
             () = wait_until_replaced(shared) => EndOfTenure::Replaced,
-            () = connections.endpoints.clone().wait_for_change(&shared.node) => EndOfTenure::Reconfigured,
+            () = connections.endpoints.clone().wait_for_change(&shared.node, &shared.options) => EndOfTenure::Reconfigured,
             () = rivals.run() => EndOfTenure::Renewed,
             Some(better) = &mut better => EndOfTenure::Slow(better),
             end = &mut monitor => end.unwrap_or(EndOfTenure::Broken),

@@ -13,7 +13,7 @@ use brigade_net::tls::Dialer;
 use brigade_replica::RaftNode;
 
 use super::supervisor::Supervisor;
-use crate::config::Config;
+use crate::config::{Config, InForce};
 use crate::enrolment::neighbours::{self, Search};
 use crate::enrolment::roster::Roster;
 use crate::enrolment::{backend_search, keys, logins, member_list, renewal, rotation, timers};
@@ -45,7 +45,7 @@ pub(super) fn spawn_duties(
     supervisor: &mut Supervisor,
     roster: Roster,
     reload_broker: Option<impl Fn() + Send + Sync + 'static>,
-    (peers, status): (&Dialer, &Arc<watch::Sender<Status>>),
+    (peers, status, in_force): (&Dialer, &Arc<watch::Sender<Status>>, &InForce),
     stop: &CancellationToken,
 ) {
     let (node, config) = (roster.node.clone(), roster.config.clone());
@@ -61,9 +61,10 @@ pub(super) fn spawn_duties(
     supervisor.spawn_observer("member-list", (node.clone(), dir.clone()), |(node, dir)| member_list::follow(node, dir));
     if config.find_movable_address().is_some() {
         let (group, dialer) = (Group::of_kitchen(config.kitchen.as_str()), peers.clone());
-        let input = (node.clone(), dir.clone(), status.subscribe());
-        supervisor
-            .spawn_observer("backend-search", input, |(node, dir, status)| backend_search::follow(node, dir, status));
+        let input = (node.clone(), dir.clone(), status.subscribe(), in_force.clone());
+        supervisor.spawn_observer("backend-search", input, |(node, dir, status, in_force)| {
+            backend_search::follow(node, dir, status, in_force)
+        });
         let search = Search { node: node.clone(), group, dir: dir.clone(), dialer, status: status.clone() };
         supervisor.spawn_observer("node-search", search, Search::run);
     }

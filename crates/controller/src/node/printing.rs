@@ -12,6 +12,7 @@ use brigade_kitchen::{ArchivedOrder, Command, Epoch, Kitchen, Order, Pizza, Pizz
 use brigade_replica::RaftNode;
 
 use crate::archive::read_closed_order;
+use crate::config::InForce;
 use crate::label::{Label, PRINT_TIME, Printer, Status, Stock, build_label};
 use crate::site::SiteConfig;
 
@@ -33,7 +34,7 @@ struct Job<'a> {
     address: String,
 }
 
-pub(super) async fn run(node: RaftNode, site: SiteConfig) {
+pub(super) async fn run(node: RaftNode, in_force: InForce) {
     let mut check_at = Instant::now();
     loop {
         sleep(POLL).await;
@@ -44,7 +45,8 @@ pub(super) async fn run(node: RaftNode, site: SiteConfig) {
         });
         let is_due = |(.., first): &(_, _, Option<_>)| first.is_some() || Instant::now() >= check_at;
         let Some((epoch, address, first)) = found.filter(|_| node.is_leading()).filter(is_due) else { continue };
-        let job = Job { node: &node, site: &site, epoch, address };
+        let stored = in_force.get();
+        let job = Job { node: &node, site: &stored.site, epoch, address };
         check_at = Instant::now() + CHECK_EVERY;
         if let Err(error) = job.serve(first).await {
             debug!(%error, "Printing will be tried again: {error}");

@@ -14,6 +14,7 @@ use brigade_kitchen::{Command, OrderId};
 use brigade_replica::RaftNode;
 
 use crate::archive::read_closed_order;
+use crate::config::InForce;
 
 const POLL: Duration = Duration::from_secs(2);
 const HOUR_MS: u64 = 3_600_000;
@@ -21,13 +22,13 @@ const HOUR_MS: u64 = 3_600_000;
 const BATCH: usize = 20;
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// `own_days` is the value of `guests_keep_days`. The shorter of this and the backend's retention applies.
-pub(super) async fn run(node: RaftNode, own_days: u64) {
+/// The shorter of `guests_keep_days` and the backend's retention applies.
+pub(super) async fn run(node: RaftNode, in_force: InForce) {
     let mut last_pass = None;
     loop {
         sleep(POLL).await;
         let chain_days = node.with_kitchen(|k| k.guest_retention().chain_keep_days);
-        let days = [own_days, chain_days].into_iter().filter(|days| *days > 0).min();
+        let days = [in_force.get().guests_keep_days, chain_days].into_iter().filter(|days| *days > 0).min();
         let Some(days) = days.filter(|_| node.is_leading()) else { continue };
         let wall = node.agreed_wall_ms();
         let pass = Some((days, wall / HOUR_MS, node.with_kitchen(|kitchen| kitchen.epoch())));

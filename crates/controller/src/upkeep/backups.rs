@@ -13,8 +13,8 @@ use brigade_net::backups::{Contents, Plan, Room, Source, Status};
 use brigade_replica::RaftNode;
 use brigade_replica::backup::{CopyFile, read_index, read_state, verify};
 
-use crate::config::Config;
 use crate::config::backups::Options;
+use crate::config::{Config, StoredConfig};
 
 /// Runs until this future is dropped. A new value in `request` causes a backup.
 pub(crate) async fn run(node: RaftNode, options: &Options, request: Arc<AtomicU64>, status: &watch::Sender<Status>) {
@@ -46,9 +46,10 @@ pub(crate) fn describe_contents(kitchen: &Kitchen) -> Contents {
     let tokens: Vec<_> = kitchen.tokens().map(|token| &token.new).collect();
     let webhooks: Vec<_> = kitchen.webhooks().values().map(|row| (&row.webhook, &row.endpoint.headers)).collect();
     let pairings: Vec<_> = enrolment.pairings().collect();
+    let backend = StoredConfig::read(kitchen).ok().and_then(|stored| stored.find_link());
     Contents::new(kitchen.meta().packed)
         .with_part("menu", &kitchen.menu_revision().to_string())
-        .with_part("access", &json!([tokens, webhooks, pairings, enrolment.backend()]).to_string())
+        .with_part("access", &json!([tokens, webhooks, pairings, backend]).to_string())
         .with_part("settings", &json!([kitchen.settings(), kitchen.hours(), enrolment.settings()]).to_string())
 }
 

@@ -1,11 +1,13 @@
-//! The safeguards that are needed on one day a year: backups, the settings for a new node, upgrades, and the test of alerts.
+//! The safeguards that are needed on one day a year: backups, the comparison of the nodes' files, upgrades, and the test of alerts.
 //!
 //! Each node asks the others for a report on the peer port, so that any of them can say what is wrong in the whole kitchen. The reports
-//! must never influence the cooking.
+//! must never influence the cooking, except through the settings that the leader stores.
 
 pub(crate) mod alerts;
 pub(crate) mod backups;
+mod comparison;
 mod problems;
+mod settings;
 pub(crate) mod upgrade;
 
 use std::collections::BTreeMap;
@@ -22,8 +24,8 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
-use brigade_kitchen::enrolment::{EnrolmentChange, NodeSettings};
-use brigade_kitchen::{Command, Kitchen, NodeId, Rules};
+use brigade_kitchen::enrolment::NodeSettings;
+use brigade_kitchen::{Kitchen, NodeId, Rules};
 use brigade_net::backups::{Backup, Status as BackupStatus};
 use brigade_net::clock::{boottime_ms, wall_ms};
 use brigade_net::tls::{Dialer, PeerHttp};
@@ -31,7 +33,7 @@ use brigade_replica::{RaftNode, Sideline};
 use brigade_web::webhook::Sender;
 
 use crate::config::Config;
-use crate::config::shared::select_inherited;
+use crate::config::shared::normalize_settings;
 use crate::leader::Status;
 
 const REPORT_PATH: &str = "/upkeep";
@@ -50,7 +52,7 @@ pub(crate) struct Upkeep {
     dialer: Dialer,
     http: PeerHttp,
     status: Arc<watch::Sender<Status>>,
-    settings: NodeSettings,
+    settings: Mutex<NodeSettings>,
     backups: watch::Sender<BackupStatus>,
     request: Arc<AtomicU64>,
     /// The last report of each other node, with its time (CLOCK_BOOTTIME). The copy of a node that has gone still counts.
@@ -67,6 +69,8 @@ pub(crate) struct Report {
     /// True if its newest backup is older than two intervals.
     pub is_backup_overdue: bool,
     pub settings: NodeSettings,
+    /// False for the previous release, which omits `comparison::NEW_KEYS`.
+    pub has_all_keys: bool,
     /// The result of the last exchange with the main backend, if the node is in charge and has tried one.
     pub backend: Option<Result<(), String>>,
     pub upgrade: upgrade::Report,
@@ -92,7 +96,7 @@ impl Upkeep {
         status.send_modify(|status| status.allowed_rules = Some(Rules::OLDEST));
         Arc::new(Self {
             upgrade: upgrade::State::load(&config.data_dir),
-            settings: config.list_shared_settings(),
+            settings: Mutex::new(config.list_shared_settings()),
             http: PeerHttp::new(&dialer),
             node,
             config,
@@ -126,11 +130,14 @@ impl Upkeep {
             }
         };
         let asking = async {
+            let mut status = self.status.subscribe();
             loop {
+                let tenures = status.borrow().tenures;
                 self.collect_reports().await;
-                self.record_settings().await;
+                self.follow_settings().await;
                 self.follow_turn().await;
-                tokio::time::sleep(ASK_EVERY).await;
+                // A new kitchen stores its settings as soon as a node is in charge.
+                let _ = tokio::time::timeout(ASK_EVERY, status.wait_for(|status| status.tenures != tenures)).await;
             }
         };
         // The reports must go on during the backup before a switch.
@@ -153,7 +160,8 @@ impl Upkeep {
                 .and_then(|status| status.newest.as_ref())
                 .is_some_and(|newest| self.is_overdue(newest)),
             backups,
-            settings: self.settings.clone(),
+            settings: self.settings.lock().clone(),
+            has_all_keys: true,
             upgrade: self.upgrade.write_report(),
             backend: tried.map(|backend| backend.error.clone().map_or(Ok(()), Err)),
         }
@@ -167,7 +175,9 @@ impl Upkeep {
     async fn collect_reports(&self) {
         let reports = self.ask_others::<Report>("GET", REPORT_PATH, String::new(), ASK_TIMEOUT, |_| true).await;
         let now = boottime_ms();
-        self.heard.lock().extend(reports.into_iter().filter_map(|(node, report)| Some((node, (report?, now)))));
+        let normalize = |report: Report| Report { settings: normalize_settings(report.settings), ..report };
+        let reports = reports.into_iter().filter_map(|(node, report)| Some((node, (normalize(report?), now))));
+        self.heard.lock().extend(reports);
         let newest = self.find_newest_copy().map(|copy| copy.wall);
         self.status.send_if_modified(|status| std::mem::replace(&mut status.copied_wall, newest) != newest);
     }
@@ -193,22 +203,6 @@ impl Upkeep {
         join_all(requests).await
     }
 
-    /// The leader stores each node's settings, so that they outlive the node.
-    async fn record_settings(&self) {
-        if self.config.enrolment.is_none() || !self.node.is_leading() {
-            return;
-        }
-        for Member { node, report, .. } in self.list_members().into_iter().filter(|member| member.is_responding) {
-            let is_stored =
-                |k: &Kitchen| k.enrolment().settings().and_then(|all| all.nodes.get(&node)) == Some(&report.settings);
-            if !self.node.with_kitchen(is_stored) {
-                let change = EnrolmentChange::NoteSettings { node, settings: report.settings };
-                // A failure is repeated with the next reports.
-                let _ = self.node.propose(Command::ChangeEnrolment(change), None).await;
-            }
-        }
-    }
-
     pub(crate) fn list_members(&self) -> Vec<Member> {
         let describe = |node: NodeId| {
             let heard = match node == self.node.node_id() {
@@ -223,7 +217,8 @@ impl Upkeep {
 
     fn is_witness(&self, node: NodeId) -> bool {
         let is_recorded = |k: &Kitchen| k.enrolment().members().any(|m| m.node == node && m.is_witness());
-        self.node.sideline_of(node) == Some(Sideline::Witness) || self.node.with_kitchen(is_recorded)
+        let is_configured = self.config.nodes.iter().any(|listed| listed.id == node && listed.witness);
+        is_configured || self.node.sideline_of(node) == Some(Sideline::Witness) || self.node.with_kitchen(is_recorded)
     }
 
     /// Returns the newest backup that any node has copied to another place. Times in the future are wrong, and are ignored.
@@ -231,16 +226,6 @@ impl Upkeep {
         let mut copies: Vec<Backup> = self.backups.borrow().copy.iter().cloned().collect();
         copies.extend(self.heard.lock().values().filter_map(|(report, _)| report.backups.as_ref()?.copy.clone()));
         copies.into_iter().filter(|copy| copy.wall <= wall_ms()).max_by_key(|copy| copy.wall)
-    }
-
-    /// Returns the settings for a new node. Before rules version 10, only the running nodes know them.
-    pub(crate) fn list_kitchen_settings(&self) -> NodeSettings {
-        let mut settings: NodeSettings =
-            self.list_members().into_iter().flat_map(|member| member.report.settings).collect();
-        settings.extend(
-            self.node.with_kitchen(|k| k.enrolment().settings().map(|all| all.kitchen.clone())).unwrap_or_default(),
-        );
-        select_inherited(settings, self.node.with_kitchen(Kitchen::rules))
     }
 
     /// Asks every node for a backup, and returns the request's number.

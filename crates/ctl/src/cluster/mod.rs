@@ -2,6 +2,7 @@
 
 pub mod backend;
 pub mod certs;
+pub mod configuration;
 pub(crate) mod firmware_file;
 pub mod invitations;
 pub mod upgrade;

@@ -1,4 +1,4 @@
-//! Admits machines and people by invitation, and stores the kitchen's connection to its backend.
+//! Admits machines and people by invitation, and stores the settings that all nodes follow.
 //!
 //! The state contains only hashes of codes, tokens and broker passwords. The exception is the token for the backend, which the kitchen must
 //! send. The keys of the certificate authorities never enter the log, so a backup does not contain them.
@@ -25,7 +25,7 @@ pub use members::{Member, NewMember, Timers};
 pub use pairing::Pairing;
 pub(crate) use pairing::Pairings;
 pub use refusal::EnrolmentRefusal;
-pub use settings::{NodeSettings, SharedSettings};
+pub use settings::{BACKEND, NodeSettings, OPEN, STORE, SettingsChange, SharedSettings, Source, UNSET, find_unit};
 
 /// A command that changes the invitations, or the access that they have granted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,13 +58,14 @@ pub enum EnrolmentChange {
     Unpair {
         device: DeviceId,
     },
-    /// Replaces the connection to the backend. None ends it.
+    /// Replaces the connection to the backend, in a kitchen whose rules lack `StoreSettings`. None ends it.
     LinkBackend(Option<BackendLink>),
     /// Records the settings with which a node runs.
     NoteSettings {
         node: NodeId,
         settings: NodeSettings,
     },
+    StoreSettings(SettingsChange),
 }
 
 /// The machine or person that uses an invitation.
@@ -159,12 +160,27 @@ impl Enrolment {
         self.common.get(&0)?.timers
     }
 
+    /// Returns the connection from `LinkBackend`, until the stored settings have taken its place.
     pub fn backend(&self) -> Option<&BackendLink> {
         self.common.get(&0)?.backend.as_ref()
     }
 
     pub fn settings(&self) -> Option<&SharedSettings> {
         Some(&self.common.get(&0)?.settings)
+    }
+
+    /// Returns the stored settings. A key is missing until the nodes' files have been compared.
+    pub fn list_stored_settings(&self) -> NodeSettings {
+        self.list_settings_of(STORE)
+    }
+
+    /// Returns the stored settings of the backup from which the kitchen was restored. They apply to the keys that are still missing.
+    pub fn list_restored_settings(&self) -> NodeSettings {
+        self.list_settings_of(settings::RESTORED)
+    }
+
+    fn list_settings_of(&self, node: NodeId) -> NodeSettings {
+        self.settings().and_then(|settings| settings.nodes.get(&node)).cloned().unwrap_or_default()
     }
 }
 
@@ -193,6 +209,14 @@ pub(crate) fn change_enrolment(
             kitchen.enrolment.common.update(|common| common.settings.note(*node, settings));
             Ok(Reply::Done)
         }
+        EnrolmentChange::StoreSettings(change) => {
+            kitchen.enrolment.common.update(|common| {
+                if common.settings.store(change) {
+                    common.backend = None;
+                }
+            });
+            Ok(Reply::Done)
+        }
     }
 }
 
@@ -202,7 +226,8 @@ pub(crate) fn forget_machines(kitchen: &mut Kitchen) {
         members::forget(kitchen, node);
     }
     let old = std::mem::take(&mut kitchen.enrolment);
-    let settings = old.settings().cloned().unwrap_or_default();
+    let mut settings = old.settings().cloned().unwrap_or_default();
+    settings.reopen();
     let kept = Common { backend: old.backend().cloned(), settings, ..Common::default() };
     if kept != Common::default() {
         kitchen.enrolment.common.update(|common| *common = kept);
@@ -226,6 +251,9 @@ impl EnrolmentChange {
                 ("connect_backend", "backend".to_owned(), Some(Detail::Backend { urls: link.urls.clone() }))
             }
             Self::LinkBackend(None) => ("disconnect_backend", "backend".to_owned(), None),
+            Self::StoreSettings(change) => {
+                change.describe().map(|(action, object, detail)| (action, object.to_owned(), detail))?
+            }
             Self::RegisterFounder { .. }
             | Self::ConfirmNode { .. }
             | Self::ForgetNode { .. }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::allergens::{Conflict, describe_conflicts};
-use crate::enrolment::Purpose;
+use crate::enrolment::{NodeSettings, Purpose};
 use crate::ids::DeliveryId;
 use crate::{DeviceId, Lane, NodeId, RecipeId, Role};
 
@@ -59,6 +59,8 @@ pub(crate) enum Detail {
     Backend { urls: Vec<String> },
     #[error("{}", describe_conflicts(.conflicts))]
     Conflicts { conflicts: BTreeSet<Conflict> },
+    #[error("{}", .values.iter().map(|(key, value)| format!("{key} = {value}")).collect::<Vec<_>>().join(", "))]
+    Configuration { values: NodeSettings },
 }
 
 fn list_recipes(recipes: &[RecipeId]) -> String {

@@ -50,7 +50,11 @@ impl Dialer {
     }
 
     /// Creates a dialer that trusts the CAs in the file `authority`. Changes to the file apply to new connections.
+    /// A setting that a kitchen stores has the file's content in place of its path.
     pub fn trusting(authority: &Path) -> Result<Self, Error> {
+        if let Some(pem) = authority.to_str().filter(|text| text.contains("-----BEGIN")) {
+            return Self::trusting_pem(pem);
+        }
         Ok(Self::new(client(ServerVerifier::following(authority)?), "https"))
     }
 

@@ -2,9 +2,10 @@
 //! a response's body only to learn whether, and why, an alert was refused.
 
 use std::error::Error;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use reqwest::header::HeaderValue;
 use reqwest::{Client, Response, StatusCode, redirect};
 
@@ -31,17 +32,41 @@ const BODY_TIMEOUT: Duration = Duration::from_secs(2);
 const JITTER_PCT_MAX: u8 = 20;
 
 pub struct Sender {
+    route: Mutex<Arc<Route>>,
+}
+
+/// The options of a sender, and the client that follows them.
+struct Route {
     options: Options,
     dialer: Option<Dialer>,
     /// Built on first use, so that a site without webhooks does not load the system's trust store.
     client: OnceLock<Client>,
 }
 
+impl Route {
+    fn new(options: Options) -> Result<Arc<Self>, tls::Error> {
+        let dialer = options.ca.as_deref().map(Dialer::trusting).transpose()?;
+        Ok(Arc::new(Self { options, dialer, client: OnceLock::new() }))
+    }
+
+    fn build_client(&self) -> Client {
+        let builder = self.dialer.clone().unwrap_or_else(Dialer::public).http().user_agent("brigade");
+        let builder = builder.no_proxy().redirect(redirect::Policy::none()).dns_resolver(self.options.clone());
+        builder.connect_timeout(TIMEOUT).timeout(TIMEOUT).build().expect("a client with fixed options can be built")
+    }
+}
+
 impl Sender {
     /// Fails if the file in `options.ca` is unusable.
     pub fn new(options: Options) -> Result<Self, tls::Error> {
-        let dialer = options.ca.as_deref().map(Dialer::trusting).transpose()?;
-        Ok(Self { options, dialer, client: OnceLock::new() })
+        Ok(Self { route: Mutex::new(Route::new(options)?) })
+    }
+
+    /// Replaces the options for later messages. Fails like `new`, and then changes nothing.
+    pub fn set_options(&self, options: Options) -> Result<(), tls::Error> {
+        let route = Route::new(options)?;
+        *self.route.lock() = route;
+        Ok(())
     }
 
     /// Sends a message as its receiver requires. Also returns when to try again, should the attempt have failed.
@@ -75,7 +100,8 @@ impl Sender {
         let id = &identify_message(delivery);
         // Check the URL again, because the address check in the client's DNS resolver does not run for literal IP addresses. The
         // configuration may also have changed since the webhook was registered.
-        let mut url = self.options.parse_target(&webhook.url)?;
+        let route = self.route.lock().clone();
+        let mut url = route.options.parse_target(&webhook.url)?;
         let service = Service::find(&url).ok().flatten().filter(|_| delivery.notice.is_alert());
         service.inspect(|service| service.complete_url(&mut url));
         let body = format_body(delivery, service)?;
@@ -89,9 +115,9 @@ impl Sender {
             // At its default priority, ntfy vibrates once. Other receivers ignore this header.
             headers.entry("x-priority").or_insert(HeaderValue::from_static("urgent"));
         }
-        let request = self
+        let request = route
             .client
-            .get_or_init(|| self.build_client())
+            .get_or_init(|| route.build_client())
             .post(url)
             .headers(headers)
             .header("content-type", service.map_or("application/json", Service::name_content_type))
@@ -99,12 +125,6 @@ impl Sender {
             .header("webhook-id", id)
             .header("webhook-timestamp", timestamp_s);
         Ok(request.body(body).send().await.map_err(reqwest::Error::without_url)?)
-    }
-
-    fn build_client(&self) -> Client {
-        let builder = self.dialer.clone().unwrap_or_else(Dialer::public).http().user_agent("brigade");
-        let builder = builder.no_proxy().redirect(redirect::Policy::none()).dns_resolver(self.options.clone());
-        builder.connect_timeout(TIMEOUT).timeout(TIMEOUT).build().expect("a client with fixed options can be built")
     }
 }
 

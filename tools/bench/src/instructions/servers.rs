@@ -17,6 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 use brigade_backend::Backend;
 use brigade_backend::store::Store;
+use brigade_controller::config::InForce;
 use brigade_controller::http::{Api, ClusterInfo, Sources, access};
 use brigade_kitchen::recipe::built_in_menu;
 use brigade_kitchen::{Command, Rules};
@@ -99,11 +100,10 @@ fn build_api(node: &RaftNode) -> Router {
         node: node.clone(),
         handovers: mpsc::channel(1).0,
         leader: watch::channel(Default::default()).1,
-        cluster: ClusterInfo { kitchen: "counted".to_owned(), site: Default::default(), version: String::new() },
+        cluster: ClusterInfo { kitchen: "counted".to_owned(), version: String::new() },
         dialer: Dialer::plain(),
         access: access::Options::open(),
-        polled: None,
-        webhooks: Default::default(),
+        in_force: InForce::new(Default::default()),
         more_metrics: None,
         stop: CancellationToken::new(),
     })

@@ -83,7 +83,7 @@ pub const OPEN: [Rule; 10] = [
 ];
 
 /// The routes of release 0.5.0 that need a token. The length is part of this public type, so later routes are in `LATER_RULES`.
-pub const RULES: [Rule; 109] = [
+pub const RULES: [Rule; 111] = [
     ("GET", "/metrics", READ_KITCHEN),
     ("GET", "/v1/access", ALL),
     ("GET", "/v1/orders", READ_ORDERS),
@@ -171,6 +171,8 @@ pub const RULES: [Rule; 109] = [
     ("GET", "/v1/cluster", READ_KITCHEN),
     ("GET", "/v1/cluster/backups", READ_KITCHEN),
     ("POST", "/v1/cluster/backups", Who::Root),
+    ("GET", "/v1/cluster/configuration", ADMIN_ONLY),
+    ("PATCH", "/v1/cluster/configuration", Who::Root),
     ("GET", "/v1/cluster/targets", READ_KITCHEN),
     ("POST", "/v1/cluster/transfer", ADMIN_ONLY),
     ("POST", "/v1/cluster/join", Who::Root),

@@ -68,7 +68,7 @@ fn label(api: &Api, index: u64, response: &mut Response) {
     headers.entry(INDEX_HEADER).or_insert(HeaderValue::from(index));
     headers.entry(NODE_HEADER).or_insert(HeaderValue::from(api.node().node_id()));
     headers.entry(LEADER_HEADER).or_insert(leader);
-    if let Ok(zone) = HeaderValue::from_str(&api.sources().cluster.site.time_zone) {
+    if let Ok(zone) = HeaderValue::from_str(&api.read_stored().site.time_zone) {
         headers.entry(ZONE_HEADER).or_insert(zone);
     }
 }

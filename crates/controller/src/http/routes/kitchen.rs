@@ -45,7 +45,7 @@ fn view(api: &Api, kitchen: &Kitchen, now: Millis) -> (KitchenView, Backlog) {
     (
         KitchenView {
             backend_problem: backend_problem.map(Known),
-            ..describe_kitchen(&api.sources().cluster, kitchen, now)
+            ..describe_kitchen(&api.sources().cluster, &api.read_stored().site, kitchen, now)
         },
         Backlog::of(kitchen, now),
     )

@@ -136,6 +136,7 @@ fn operator_routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Api> {
         .routes(routes!(health::alerts::list_receivers))
         .routes(routes!(cluster::show))
         .routes(routes!(cluster::upkeep::show_backups, cluster::upkeep::request_backups))
+        .routes(routes!(cluster::configuration::show, cluster::configuration::change))
         .routes(routes!(cluster::upkeep::list_targets))
         .routes(routes!(cluster::transfer))
         .routes(routes!(cluster::join))

@@ -42,6 +42,6 @@ fn list_sources(api: &Api) -> String {
     let allow_port =
         |address: &String| address.rsplit_once(':').map(|(_, port)| format!(" http://*:{port} https://*:{port}"));
     let ports: BTreeSet<String> = peers::addresses(api).iter().filter_map(allow_port).collect();
-    let demo = api.sources().cluster.site.demo_url.as_ref().map(|url| format!(" {url}"));
+    let demo = api.read_stored().site.demo_url.as_ref().map(|url| format!(" {url}"));
     ports.into_iter().chain(demo).collect()
 }

@@ -10,7 +10,7 @@ use crate::headline::{ReplicaFacts, list_problems};
 
 /// Records the present problems, and leaves the lasting ones for the next report to the backend.
 pub(crate) fn follow_problems(api: &Api, replica: ReplicaFacts) -> ProblemList {
-    let (known, site) = ((replica.clone(), api.find_elsewhere()), &api.sources().cluster.site);
+    let (known, site) = ((replica.clone(), api.find_elsewhere()), &api.read_stored().site);
     let (mut present, hidden) =
         api.read_now(|kitchen, now| list_problems(kitchen, now, known, &api.0.forecasts, site)).body;
     present.extend(api.0.upkeep.iter().flat_map(|upkeep| upkeep.list_problems()));

@@ -18,15 +18,14 @@ use brigade_net::tls::Dialer;
 use brigade_replica::RaftNode;
 
 use super::access;
-use crate::config::Config;
-use crate::leader::{self, backend_sync::ChangeLimits};
+use crate::config::{Config, InForce, StoredConfig};
+use crate::leader;
 use crate::upkeep::Upkeep;
 
-/// Kitchen name, site and software version, as reported by the API.
+/// Kitchen name and software version, as reported by the API.
 #[derive(Clone, Debug)]
 pub struct ClusterInfo {
     pub kitchen: String,
-    pub site: crate::site::SiteConfig,
     pub version: String,
 }
 
@@ -46,11 +45,8 @@ pub struct Sources {
     pub dialer: Dialer,
     /// Authentication mode and rate limits.
     pub access: access::Options,
-    /// Limits on what the backend may change in poll mode. None if the kitchen is not in poll mode, in which case the backend's polling
-    /// requests are rejected.
-    pub polled: Option<ChangeLimits>,
-    /// Addresses that webhooks are allowed to target.
-    pub webhooks: brigade_web::webhook::Options,
+    /// The settings that the kitchen stores.
+    pub in_force: InForce,
     /// Process-level metrics from the metrics recorder.
     pub more_metrics: Option<MoreMetrics>,
     /// Cancelled at shutdown to close event streams.
@@ -143,6 +139,10 @@ impl Api {
 
     pub(super) fn sources(&self) -> &Sources {
         &self.0.sources
+    }
+
+    pub(super) fn read_stored(&self) -> Arc<StoredConfig> {
+        self.0.sources.in_force.get()
     }
 
     pub(super) fn node(&self) -> &RaftNode {

@@ -49,7 +49,7 @@ impl Default for Past {
 impl Api {
     /// Returns the kitchen's business days. The caller must not hold the kitchen's lock.
     pub(in crate::http) fn read_calendar(&self) -> Calendar {
-        self.node().with_kitchen(|kitchen| self.sources().cluster.site.read_calendar(kitchen))
+        self.node().with_kitchen(|kitchen| self.read_stored().site.read_calendar(kitchen))
     }
 
     /// Runs `read` on a thread that may block, once the archive has everything that the consistency requires.

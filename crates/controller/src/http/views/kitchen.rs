@@ -10,6 +10,7 @@ use super::hold::list_holds;
 use super::time::{rfc3339, until};
 use super::word;
 use crate::http::state::ClusterInfo;
+use crate::site::SiteConfig;
 
 pub use brigade_api::kitchen::status::{
     BackendView, CapacityView, EndedView, InChargeView, KitchenView, LimitView, PromisesView, RateView, StatisticsView,
@@ -83,7 +84,7 @@ impl Backlog {
 }
 
 /// Builds the view without `limit` and `rate`, which `Backlog` computes, and without `backend_problem`.
-pub fn describe_kitchen(info: &ClusterInfo, kitchen: &Kitchen, now: Millis) -> KitchenView {
+pub fn describe_kitchen(info: &ClusterInfo, site: &SiteConfig, kitchen: &Kitchen, now: Millis) -> KitchenView {
     let (meta, status) = (kitchen.meta(), kitchen.status());
     let up_of = |c: Capacity| UpOf { up: c.up, of: c.of };
     let zones = meta.held_zones.iter().cloned().map(HoldTarget::Zone);
@@ -93,10 +94,10 @@ pub fn describe_kitchen(info: &ClusterInfo, kitchen: &Kitchen, now: Millis) -> K
     }
     KitchenView {
         kitchen: info.kitchen.clone(),
-        title: info.site.title.as_ref().unwrap_or(&info.kitchen).clone(),
-        time_zone: info.site.time_zone.clone(),
-        day_starts_at: info.site.describe_day_start(kitchen),
-        demo_url: info.site.demo_url.clone(),
+        title: site.title.as_ref().unwrap_or(&info.kitchen).clone(),
+        time_zone: site.time_zone.clone(),
+        day_starts_at: site.describe_day_start(kitchen),
+        demo_url: site.demo_url.clone(),
         cluster_id: meta.cluster.id.map(String::from),
         status: status.text(),
         state: word(&status.state),

@@ -84,8 +84,9 @@ pub(crate) async fn follow_answer(
     node.with_kitchen(|kitchen| check(kitchen, &answer))?;
     let mut plan = node.with_kitchen(|kitchen| plan(kitchen, &answer, change_limits.margin_ms));
     if !plan.configuration.is_empty() && !change_limits.accept_configuration {
-        let why = "this kitchen does not accept it: set accept_configuration in [backend] on its nodes to allow it"
-            .to_owned();
+        let why =
+            "this kitchen does not accept it: set backend.accept_configuration with `brigade ctl config` to allow it"
+                .to_owned();
         plan.configuration = vec![("configuration".to_owned(), Err(why))];
     }
     let mut refused = Vec::new();

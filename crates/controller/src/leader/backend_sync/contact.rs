@@ -14,7 +14,7 @@ use brigade_net::tls::{Dialer, PeerHttp};
 use brigade_protocol::recall::Recall;
 use brigade_replica::RaftNode;
 
-use crate::config::BackendConfig;
+use crate::config::InForce;
 use crate::leader::{BackendProblem, Status};
 
 /// Path on the peer port at which a replica returns its `Status::backend_problem`.
@@ -26,23 +26,17 @@ const CHECK_EVERY: Duration = Duration::from_secs(1);
 /// Time without an exchange after which the backend counts as silent, in addition to the long poll. A restart of the backend takes less.
 const SILENCE_MS: Millis = 30_000;
 
-/// Runs until this future is dropped. `configured` is the backend in the configuration file.
-pub(crate) async fn follow(
-    node: RaftNode,
-    dialer: Dialer,
-    status: Arc<watch::Sender<Status>>,
-    configured: Option<BackendConfig>,
-) {
+/// Runs until this future is dropped.
+pub(crate) async fn follow(node: RaftNode, dialer: Dialer, status: Arc<watch::Sender<Status>>, settings: InForce) {
     let http = PeerHttp::new(&dialer);
-    let (is_configured, wait_ms) = (configured.is_some(), configured.unwrap_or_else(BackendConfig::poll).wait_ms);
     let mut in_charge_since = boottime_ms();
     loop {
         pause(CHECK_EVERY).await;
-        if !is_configured && node.with_kitchen(|kitchen| kitchen.enrolment().backend().is_none()) {
+        let Some(wait_ms) = settings.get().backend.as_ref().map(|backend| backend.wait_ms) else {
             status.send_if_modified(|status| status.backend.take().is_some() | status.backend_problem.take().is_some());
             in_charge_since = boottime_ms();
             continue;
-        }
+        };
         if status.borrow().in_charge {
             status.send_if_modified(|status| note_silence(status, in_charge_since, wait_ms, boottime_ms()));
             continue;

@@ -1,12 +1,13 @@
-//! The brokers and the backend that the replicated state adds to a node's configuration. When they change, the node opens new connections.
+//! The brokers and the stored settings that the replicated state adds to a node's configuration. When they change, the node opens new connections.
 
 use std::time::Duration;
 
-use brigade_kitchen::enrolment::{BackendLink, Member};
+use brigade_kitchen::enrolment::Member;
 use brigade_net::address::{parse_movable, replace_host};
 use brigade_replica::RaftNode;
 
 use crate::config::BackendConfig;
+use crate::config::stored::Recorded;
 use crate::leader::Options;
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(200);
@@ -14,18 +15,15 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::leader) struct Endpoints {
     brokers: Vec<String>,
-    backend: Option<BackendLink>,
+    settings: Recorded,
 }
 
 impl Endpoints {
     pub(crate) fn of(node: &RaftNode) -> Self {
-        Self {
-            brokers: list_brokers(node),
-            backend: node.with_kitchen(|kitchen| kitchen.enrolment().backend().cloned()),
-        }
+        Self { brokers: list_brokers(node), settings: node.with_kitchen(Recorded::read) }
     }
 
-    /// Adds these endpoints to the configured options. A configured backend takes precedence.
+    /// Adds these brokers to the configured options, and replaces the file's values with the kitchen's.
     pub(crate) fn extend(&self, configured: &Options) -> Options {
         let mut options = configured.clone();
         for url in &self.brokers {
@@ -33,12 +31,25 @@ impl Endpoints {
                 options.brokers.push(url.clone());
             }
         }
-        options.backend = options.backend.or_else(|| self.backend.as_ref().map(BackendConfig::options_for));
+        let stored = configured.in_force.resolve(&self.settings);
+        options.backend = stored.backend.as_ref().map(BackendConfig::options);
+        options.bake_ms_max = stored.bake_ms_max;
+        options.site = stored.site;
         options
     }
 
-    pub(crate) async fn wait_for_change(self, node: &RaftNode) {
-        while Self::of(node) == self {
+    /// Waits until `extend` would return other options. Storing a value that is already in force does not end a tenure.
+    pub(crate) async fn wait_for_change(mut self, node: &RaftNode, options: &Options) {
+        let list_effects = |endpoints: &Self| {
+            let stored = options.in_force.resolve(&endpoints.settings);
+            (endpoints.brokers.clone(), stored.backend, stored.bake_ms_max, stored.site)
+        };
+        loop {
+            let present = Self::of(node);
+            if present != self && list_effects(&present) != list_effects(&self) {
+                return;
+            }
+            self = present;
             tokio::time::sleep(CHECK_INTERVAL).await;
         }
     }

@@ -1,5 +1,5 @@
-//! Copies the maximum baking time from a node's configuration into the kitchen's state. For a new kitchen, also copies
-//! the menu and the settings.
+//! Gives the state machine the stored settings that it needs, such as the maximum baking time. For a new kitchen, also copies the menu
+//! and the settings from the node's configuration.
 //!
 //! Each step is derived from the replicated state and the configuration, so any leader can finish what another one began. The functions
 //! return None if an entry was not confirmed. The tenure then ends, and the next one continues.
@@ -70,10 +70,6 @@ pub(super) async fn follow_upgrade(shared: &Shared, from: Rules) -> Option<()> {
     if meta.cluster.id.is_none() {
         propose(shared, Command::IdentifyCluster { id: ClusterId(rand::random()) }).await?;
     }
-    let bake_ms_max = shared.options.bake_ms_max;
-    if meta.bake_ms_max != Some(bake_ms_max) {
-        propose(shared, Command::LimitBakes { bake_ms_max }).await?;
-    }
     let zone = shared.options.site.tabulate_zone(meta.wall);
     let day = shared.options.site.describe_business_day(zone.clone());
     let is_known = |kitchen: &Kitchen| {
@@ -84,6 +80,11 @@ pub(super) async fn follow_upgrade(shared: &Shared, from: Rules) -> Option<()> {
     }
     if shared.node.with_kitchen(|kitchen| kitchen.hours().is_some_and(|hours| hours.zone != zone)) {
         propose(shared, Command::LocalizeHours { zone }).await?;
+    }
+    // The limit comes last, because `config::stored` takes it as the sign that the business day is recorded.
+    let bake_ms_max = shared.options.bake_ms_max;
+    if meta.bake_ms_max != Some(bake_ms_max) {
+        propose(shared, Command::LimitBakes { bake_ms_max }).await?;
     }
     add_missing_recipes(shared, |recipe| from < recipe.since() && recipe.since() <= meta.rules).await?;
     match shared.node.with_kitchen(|kitchen| find_deferred_settings(kitchen, &shared.options.settings, from)) {

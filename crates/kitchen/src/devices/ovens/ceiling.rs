@@ -55,7 +55,7 @@ impl Misfit {
     pub fn describe(&self, id: &RecipeId) -> String {
         match self {
             Self::Ceiling { field, ms, ceiling_ms } => format!(
-                "{field} of recipe {id} is {ms}: the ceiling of this kitchen is {ceiling_ms} ms (bake_ms_max in each node's configuration file)"
+                "{field} of recipe {id} is {ms}: the ceiling of this kitchen is {ceiling_ms} ms (bake_ms_max in `brigade ctl config`)"
             ),
             Self::Conveyor { oven, belt } => {
                 let (travel_ms, transfer_ms_max) = (belt.travel_ms, belt.exit_ms / 3);

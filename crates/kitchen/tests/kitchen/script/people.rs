@@ -143,4 +143,10 @@ pub fn alert_owner(line: &mut Line) {
     {
         line.send(json!({ "change_enrolment": { "note_settings": { "node": node, "settings": settings } } }));
     }
+    for (source, token) in
+        [("files", ""), ("files", "\"a\""), ("files", "\"b\""), ("admin", "\"c\""), ("connection", "null")]
+    {
+        let change = json!({ "source": source, "values": { "backend.token_file": token } });
+        line.send(json!({ "change_enrolment": { "store_settings": change } }));
+    }
 }

@@ -60,7 +60,8 @@ pub(crate) async fn put(
     Id(id): Id<IdText>,
     Json(body): Json<WebhookBody>,
 ) -> Result<Response, Problem> {
-    let url = api.sources().webhooks.check_target(&body.url).await.map_err(|e| Problem::new(Kind::WebhookTarget, e))?;
+    let url =
+        api.read_stored().webhooks.check_target(&body.url).await.map_err(|e| Problem::new(Kind::WebhookTarget, e))?;
     let webhook = build_webhook(&body, id.as_str(), &url).map_err(|why| Problem::new(Kind::Invalid, why))?;
     let generated = webhook.secret.clone();
     let asked = AuditContext { change: describe_change(&body, &url), ..requester.context_from_headers()? };

@@ -10,6 +10,7 @@ use serde::Deserialize;
 use tokio::time::{Instant, timeout_at};
 use utoipa::IntoParams;
 
+use crate::config::BackendConfig;
 use crate::leader::backend_sync::answer::{Error as AnswerError, follow_answer};
 use crate::leader::backend_sync::request::{self, RequestContent};
 use crate::leader::backend_sync::{ChangeLimits, contact, lines, overview, recall};
@@ -36,10 +37,8 @@ impl From<AnswerError> for Problem {
 
 /// Returns the limits on what the backend may change. Fails with `not-polled` if the kitchen is not in poll mode.
 fn change_limits(api: &Api) -> Result<ChangeLimits, Problem> {
-    let refusal = || {
-        Problem::new(Kind::NotPolled, "set `mode = \"poll\"` under [backend] in the configuration files of all nodes")
-    };
-    api.sources().polled.ok_or_else(refusal)
+    let refusal = || Problem::new(Kind::NotPolled, "run `brigade ctl config set backend.mode=poll` in the kitchen");
+    api.read_stored().find_polling_backend().map(BackendConfig::change_limits).ok_or_else(refusal)
 }
 
 /// Query parameters, such as `?wait_ms=5000`.

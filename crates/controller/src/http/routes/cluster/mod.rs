@@ -3,6 +3,7 @@
 pub(crate) mod address;
 pub(crate) mod backend;
 pub(crate) mod backup;
+pub(crate) mod configuration;
 pub(crate) mod enrolment;
 pub(crate) mod upgrade;
 pub(crate) mod upkeep;

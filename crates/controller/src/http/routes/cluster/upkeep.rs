@@ -64,7 +64,12 @@ pub(crate) fn describe_backups(api: &Api) -> BackupsView {
     }
     let summaries = upkeep.list_problems().into_iter().map(|problem| problem.summary);
     view.problems = summaries.map(|summary| Message { key: summary.key, values: summary.values }).collect();
+    let differences = upkeep.list_differences(&members);
     view.nodes = members.into_iter().map(describe_member).collect();
+    for node in &mut view.nodes {
+        node.differing =
+            Some(differences.get(&node.node).into_iter().flatten().map(|key| key.name.to_owned()).collect());
+    }
     view
 }
 

@@ -37,7 +37,7 @@ pub(crate) async fn test(State(api): State<Api>) -> Result<Answer<Webhooks>, Pro
     let failures = match &api.0.upkeep {
         Some(upkeep) => upkeep.test_alerts().await,
         None => {
-            let sender = Sender::new(api.sources().webhooks.clone()).map_err(Problem::storage)?;
+            let sender = Sender::new(api.read_stored().webhooks.clone()).map_err(Problem::storage)?;
             test_here(api.node(), &sender).await.err().into_iter().collect()
         }
     };
@@ -60,7 +60,7 @@ pub(crate) async fn test(State(api): State<Api>) -> Result<Answer<Webhooks>, Pro
 pub(crate) async fn list_receivers(State(api): State<Api>) -> Answer<ReceiversView> {
     let describe = async |row: WebhookRow| {
         let mut view = ReceiverView::default();
-        view.refusal = api.sources().webhooks.check_target(&row.webhook.url).await.err().map(|why| why.to_string());
+        view.refusal = api.read_stored().webhooks.check_target(&row.webhook.url).await.err().map(|why| why.to_string());
         view.id = row.webhook.id;
         view.confirmed = row.alerts.is_confirmed;
         view.failure = (row.alerts.failures > 0).then_some(row.alerts.failure);

@@ -23,6 +23,6 @@ pub(crate) async fn show(State(api): State<Api>) -> Answer<Headline> {
 }
 
 pub(crate) fn read(api: &Api, replica: ReplicaFacts) -> Answer<Headline> {
-    let (known, site) = ((replica, api.find_elsewhere()), &api.sources().cluster.site);
+    let (known, site) = ((replica, api.find_elsewhere()), &api.read_stored().site);
     api.read_now(|kitchen, now| build_headline_with_neighbours(kitchen, now, known, &api.0.forecasts, site))
 }

@@ -53,7 +53,7 @@ pub(crate) async fn put(
     requester: Requester,
     Json(body): Json<HoursBody>,
 ) -> Result<Answer<HoursView>, Problem> {
-    let hours = body.to_hours(api.sources().cluster.site.tabulate_zone(wall_ms()))?;
+    let hours = body.to_hours(api.read_stored().site.tabulate_zone(wall_ms()))?;
     api.write(requester.context_from_headers()?, Command::PutHours { hours: Some(hours) }).await?;
     Ok(api.read_now(|kitchen, _| describe(kitchen)))
 }

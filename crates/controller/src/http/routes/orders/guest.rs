@@ -53,7 +53,7 @@ pub(crate) async fn issue_link(
         Caller::Unrestricted | Caller::Unknown | Caller::Configured => "",
     };
     let signer = find_signer(&api, signer_id).ok_or_else(|| unknown(&id))?;
-    let query = query.or_base(api.sources().cluster.site.guest_url.as_deref());
+    let query = query.or_base(api.read_stored().site.guest_url.as_deref());
     let link = signer.issue_link(Subject { id: id.as_str(), placed_wall: found.body }, &query)?;
     Ok(found.map(|_| link))
 }
@@ -86,7 +86,7 @@ pub(crate) async fn show(
     let cluster = &api.sources().cluster;
     let replicas = list_replicas(&api, &headers);
     let complete = |order: &Order, progress: GuestView, ticket: OrderView| {
-        let kitchen = cluster.site.title.as_ref().unwrap_or(&cluster.kitchen).clone();
+        let kitchen = api.read_stored().site.title.clone().unwrap_or_else(|| cluster.kitchen.clone());
         let progress = GuestView { kitchen, replicas: replicas.clone(), ..progress };
         let allergy = ticket.allergy.and_then(Extensible::into_known);
         let conflicts = allergy.filter(|_| order.awaits_hand_out()).into_iter().flat_map(|own| own.conflicts);

@@ -74,7 +74,7 @@ pub(crate) async fn show(
     Id(id): Id<PizzaId>,
     Query(query): Query<LabelQuery>,
 ) -> Result<Response, Problem> {
-    let site = &api.sources().cluster.site;
+    let site = &api.read_stored().site;
     let stock = Stock::new(query.size.as_deref().or(site.label_size.as_deref()), query.dpi.or(site.label_dpi));
     let stock = stock.map_err(|why| Problem::new(Kind::BadQuery, why))?;
     let language = query.language.as_deref().map_or_else(|| Some(site.find_translation()), Translation::find);

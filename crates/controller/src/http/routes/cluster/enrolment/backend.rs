@@ -7,11 +7,10 @@ use serde_json::json;
 
 use brigade_api::backend::kitchen::KitchenTokenView;
 use brigade_api::kitchen::enrolment::{ConnectBody, ConnectionView};
-use brigade_kitchen::enrolment::{BackendLink, EnrolmentChange};
-use brigade_kitchen::{Command, Kitchen};
+use brigade_kitchen::Kitchen;
+use brigade_kitchen::enrolment::BackendLink;
 use brigade_web::invitation::{self, Code};
 
-use crate::config::BackendConfig;
 use crate::http::answer::Answer;
 use crate::http::extract::{Json, Plain, Query};
 use crate::http::problems::{Kind, Problem};
@@ -85,23 +84,24 @@ async fn use_code(code: &Code, kitchen: &str) -> Result<BackendLink, invitation:
 }
 
 async fn store_link(api: &Api, by: &Requester, link: Option<BackendLink>) -> Result<Answer<ConnectionView>, Problem> {
-    api.write(by.context_from_headers()?, Command::ChangeEnrolment(EnrolmentChange::LinkBackend(link))).await?;
+    let command = api.node().with_kitchen(|kitchen| api.sources().in_force.plan_link(kitchen, link));
+    api.write(by.context_from_headers()?, command).await?;
     Ok(api.read_now(|kitchen, _| describe(api, kitchen)))
 }
 
-fn find_configured(api: &Api) -> Option<&BackendConfig> {
-    api.0.config.as_ref()?.backend.as_ref()
-}
-
 fn check_changeable(api: &Api) -> Result<(), Problem> {
-    match find_configured(api) {
-        Some(_) => Err(Problem::new(Kind::ConfiguredByHand, "remove [backend] from every node's configuration first")),
-        None => Ok(()),
+    let detail = "finish the upgrade, or remove [backend] from every node's configuration first";
+    match api.node().with_kitchen(|kitchen| api.sources().in_force.is_backend_in_files(kitchen)) {
+        true => Err(Problem::new(Kind::ConfiguredByHand, detail)),
+        false => Ok(()),
     }
 }
 
 fn describe(api: &Api, kitchen: &Kitchen) -> ConnectionView {
-    let configured = find_configured(api).map(|backend| &backend.urls);
-    let urls = configured.or(kitchen.enrolment().backend().map(|link| &link.urls));
-    ConnectionView { urls: urls.cloned().unwrap_or_default(), configured: configured.is_some() }
+    let in_force = &api.sources().in_force;
+    let stored = in_force.refresh(kitchen);
+    ConnectionView {
+        urls: stored.find_link().map(|link| link.urls).unwrap_or_default(),
+        configured: stored.find_polling_backend().is_some() || in_force.is_backend_in_files(kitchen),
+    }
 }

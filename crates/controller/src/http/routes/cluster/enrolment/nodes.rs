@@ -129,6 +129,7 @@ fn write_grant(api: &Api, member: &Member, secrets: NodeSecrets, round_trip_ms: 
     let nodes =
         others.map(|(node, at)| GrantedPeer { node, peer: at.peer, api: at.api, witness: api.is_witness(node) });
     let raft = config.raft.raised_to(api.node().with_kitchen(|k| k.enrolment().timers()).unwrap_or(member.new.timers));
+    let stored = api.read_stored();
     Ok(NodeGrant {
         kitchen: kitchen.to_owned(),
         node: member.node,
@@ -136,10 +137,10 @@ fn write_grant(api: &Api, member: &Member, secrets: NodeSecrets, round_trip_ms: 
         nodes: nodes.collect(),
         brokers: api.list_brokers(),
         incarnation: config.incarnation,
-        title: config.site.title.clone(),
-        time_zone: config.site.time_zone.clone(),
-        day_starts_at: config.site.day_starts_at.clone(),
-        bake_ms_max: config.bake_ms_max,
+        title: stored.site.title.clone(),
+        time_zone: stored.site.time_zone.clone(),
+        day_starts_at: stored.site.day_starts_at.clone(),
+        bake_ms_max: stored.bake_ms_max,
         timers_ms: [raft.heartbeat_ms, raft.election_min_ms, raft.election_max_ms],
         round_trip_ms,
         files,
