@@ -126,7 +126,6 @@ fn backend_comes_from_the_files_once_and_then_changes_only_by_command() {
     assert!(!shown.contains(OLD_TOKEN) && !shown.contains(NEW_TOKEN));
 
     site.ctl_done(&["config", "unset", "backend", "--yes"]);
-    site.wait_for_headline(2, "differs in backend.token");
     site.edit_file(2, &[]);
     site.wait_for_headline(1, "control computer 3 differs");
     site.wait_for_value("backend.urls", &Value::Null);

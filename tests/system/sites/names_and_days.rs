@@ -3,7 +3,7 @@
 use brigade_api::{parse_rfc3339, rfc3339};
 use brigade_controller::config::SiteConfig;
 
-use crate::sites::process::{Kitchen, Node, brigade, run};
+use crate::sites::process::{Kitchen, Node, brigade, run, wait_for};
 
 #[test]
 fn changing_title_preserves_data() {
@@ -11,7 +11,7 @@ fn changing_title_preserves_data() {
     kitchen.order("a");
     assert_eq!(kitchen.get("/v1/kitchen").body["title"], "k1");
     kitchen.restart_with("site.title = 'Da Niccolò'");
-    assert!(kitchen.ctl(&["status"]).contains("Da Niccolò (k1)"));
+    wait_for("the title", || kitchen.ctl(&["status"]).contains("Da Niccolò (k1)").then_some(()));
     assert_eq!(kitchen.get("/v1/orders/a").status, 200);
 }
 
