@@ -13,6 +13,6 @@
 
 // Unlike the standard macros, these don't panic if the reader has gone.
 #[macro_use(print, println, eprintln)]
-extern crate brigade_net;
+extern crate brigade_host;
 
 pub mod cli;

@@ -149,6 +149,6 @@ async fn pair_device(code: &Code, id: &DeviceId) -> Result<(runtime::Options, Re
 /// Reads a secret from a file. Secrets are never passed as arguments, because every user of the machine can read the
 /// command line.
 fn secret(path: &Path) -> Result<String> {
-    let text = brigade_net::input::read_text(path).with_context(|| format!("can't read {}", path.display()))?;
+    let text = brigade_host::input::read_text(path).with_context(|| format!("can't read {}", path.display()))?;
     Ok(text.trim().to_owned())
 }

@@ -6,8 +6,8 @@ use std::sync::LazyLock;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
+use brigade_host::exit::exit_code;
 use brigade_kitchen::Rules;
-use brigade_net::exit::exit_code;
 use brigade_setup::{self as setup, doctor};
 
 pub mod broker;
@@ -135,13 +135,13 @@ pub fn main() -> ExitCode {
     // After a panic, the log must still be closed, or its last lines, which give the cause, may be lost.
     let code = catch_unwind(AssertUnwindSafe(|| runtime.block_on(command))).unwrap_or(ExitCode::from(PANICKED));
     runtime.shutdown_timeout(std::time::Duration::from_secs(5));
-    brigade_net::output::conclude(code)
+    brigade_host::output::conclude(code)
 }
 
 #[cfg(test)]
 mod tests {
     use anyhow::{Context, anyhow};
-    use brigade_net::exit::format_error;
+    use brigade_host::exit::format_error;
 
     use super::*;
 

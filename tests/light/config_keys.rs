@@ -3,7 +3,7 @@
 use brigade_backend::Options;
 use brigade_controller::config;
 use brigade_controller::config::Config;
-use brigade_net::config_keys::Key;
+use brigade_host::config_keys::Key;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 

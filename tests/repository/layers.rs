@@ -32,8 +32,8 @@ const LIBRARIES: &[(&str, &[&str])] = &[
     ("ratatui", &["crates/ctl"]),
     ("if-addrs", &["crates/net"]),
     ("mdns-sd", &["crates/net"]),
-    ("sd-notify", &["crates/net"]),
-    ("tracing-appender", &["crates/net"]),
+    ("sd-notify", &["crates/host"]),
+    ("tracing-appender", &["crates/host"]),
     (
         "flate2",
         &[
@@ -99,7 +99,7 @@ fn external_libraries_are_used_only_by_listed_packages() {
 /// without a database library.
 #[test]
 fn device_library_depends_on_no_database() {
-    let allowed = ["device", "mqtt", "net", "protocol", "types"];
+    let allowed = ["device", "host", "mqtt", "net", "protocol", "types"];
     for name in allowed {
         let text = fs::read_to_string(root().join(format!("crates/{name}/Cargo.toml"))).expect("the crate exists");
         let manifest: toml::Table = text.parse().expect("the manifest is valid");

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use brigade_net::secret::hex;
+use brigade_host::secret::hex;
 use brigade_testkit::repository;
 use sha2::{Digest, Sha256};
 

@@ -15,9 +15,10 @@ use super::driver::{Driver, Variables};
 use super::facts::build_facts;
 use super::lanes::Source;
 use super::lock::lock_device;
-use super::panel::Panel;
+use super::message::Request;
+use super::panel::{Panel, Problem};
 use super::upgrade::Upgrade;
-use super::worker::Worker;
+use super::worker::{RETRY_INTERVAL, Worker};
 use super::world::World;
 use super::{Cell, Error, Machine, readiness, trial};
 use brigade_device::runtime::{Options, Runtime};
@@ -78,7 +79,7 @@ pub(super) async fn run_cell(
     tokio::select! {
         results = join_all(devices) => results.into_iter().collect(),
         never = upgrade => never,
-        never = brigade_net::task::keep_turning() => never,
+        never = brigade_host::task::keep_turning() => never,
     }
 }
 
@@ -109,7 +110,7 @@ impl Member<'_> {
             result.and_then(|()| driver.confirm_shutdown().map_err(Error::Shell))
         };
         let session = self.run_session(adapter, self.build_options(cell, dialer), &stopped);
-        let changeovers = stopped.run_until_cancelled(super::changeover::change_programs(panel, driver));
+        let changeovers = stopped.run_until_cancelled(change_programs(panel, driver));
         tokio::join!(
             work,
             changeovers,
@@ -155,6 +156,22 @@ impl Member<'_> {
             while self.lacks_reading() {
                 sleep(POLL_INTERVAL).await;
             }
+        }
+    }
+}
+
+/// Tells an oven's machine to change its program. The oven must accept no bake until the machine has confirmed the change.
+///
+/// Never returns. After a failure, the oven reports STOPPED, so its session and the kitchen start the changeover again.
+async fn change_programs(panel: &Panel, driver: &Driver) {
+    let mut wanted = panel.program.subscribe();
+    while let Ok(Some(program)) = wanted.wait_for(Option::is_some).await.map(|program| program.clone()) {
+        if let Err(failure) = driver.send_limited(&Request::for_program(&panel.id, &program)).await {
+            panel.report_problem(Problem::SetProgram, &failure);
+            tokio::time::sleep(RETRY_INTERVAL).await;
+        } else {
+            panel.clear_problem(Problem::SetProgram);
+            panel.program.send_if_modified(|wanted| wanted.take_if(|wanted| *wanted == program).is_some());
         }
     }
 }

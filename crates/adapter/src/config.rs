@@ -50,7 +50,7 @@ impl Cell {
     pub(super) fn read_with_defaults(path: &Path, defaults: Table) -> Result<Self, Error> {
         let unreadable =
             |error: std::io::Error| brigade_line_file::Error::Read { path: path.to_owned(), why: error.to_string() };
-        let mut cell = Self::parse_with_defaults(&brigade_net::input::read_text(path).map_err(unreadable)?, defaults)?;
+        let mut cell = Self::parse_with_defaults(&brigade_host::input::read_text(path).map_err(unreadable)?, defaults)?;
         if let Some(dir) = path.parent().filter(|dir| !dir.as_os_str().is_empty()) {
             cell.line.ca = cell.line.ca.map(|ca| dir.join(ca));
             cell.machines.iter_mut().for_each(|machine| machine.dir = Some(dir.to_owned()));

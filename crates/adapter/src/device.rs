@@ -12,7 +12,7 @@ use super::facts::limit_motion_ms;
 use super::panel::{Panel, Problem};
 use super::worker::Work;
 use brigade_device::{Device, DeviceEvent, End, Session, Status};
-use brigade_net::files;
+use brigade_host::files;
 use brigade_protocol::{Attempt, Facts, Id, Lane, Millis, ProgramId, TaskStart};
 
 /// Capacity of a lane's queue. A lane has at most one task; the extra room is for repeated `heat.off` instructions, which can safely be

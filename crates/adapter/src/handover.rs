@@ -37,7 +37,7 @@ impl Handover {
     /// Durably records that the destination may be occupied. The machine must not move until this has succeeded.
     pub(super) async fn reserve_destination(&self) -> io::Result<()> {
         let Some(dir) = self.mark_destination()? else { return Ok(()) };
-        tokio::task::spawn_blocking(move || brigade_net::files::sync_directory(&dir)).await?
+        tokio::task::spawn_blocking(move || brigade_host::files::sync_directory(&dir)).await?
     }
 
     /// Returns the directory in which a file has been created, if any.

@@ -12,11 +12,10 @@
 
 // Unlike the standard macros, these don't panic if the reader has gone.
 #[macro_use(print, println, eprintln)]
-extern crate brigade_net;
+extern crate brigade_host;
 
 mod belt;
 mod cell;
-mod changeover;
 pub mod command;
 mod config;
 mod declarations;

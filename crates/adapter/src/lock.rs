@@ -19,7 +19,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Waits until the device is no longer controlled by another adapter, or by a program that an earlier adapter started.
 pub(super) async fn lock_device(id: &DeviceId, dir: &Path) -> Result<File, Error> {
     let describe = |source| Error::State { path: dir.to_owned(), source };
-    brigade_net::files::create_private_directory(dir).map_err(describe)?;
+    brigade_host::files::create_private_directory(dir).map_err(describe)?;
     let lock = File::create(dir.join(LOCK)).map_err(describe)?;
     let (deadline, mut is_logged) = (Instant::now() + LOCK_TIMEOUT, false);
     while Instant::now() < deadline {

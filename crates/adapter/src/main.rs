@@ -38,5 +38,5 @@ async fn main() -> ExitCode {
         }
         Some(_) | None => {}
     }
-    brigade_net::output::conclude(command::run(Cli::parse_from(words).args).await)
+    brigade_host::output::conclude(command::run(Cli::parse_from(words).args).await)
 }

@@ -13,9 +13,9 @@ pub use crate::removal::RemovalWatch;
 use brigade_api::kitchen::enrolment::{DevicesGrant, DevicesRequest};
 use brigade_device::Device;
 use brigade_device::runtime::{Options, Runtime};
+use brigade_host::{files, secret};
 use brigade_line_file::Line;
 use brigade_net::tls::Dialer;
-use brigade_net::{files, secret};
 use brigade_protocol::{DeviceId, HEARTBEAT_MS};
 use brigade_web::invitation::{Code, Kind};
 

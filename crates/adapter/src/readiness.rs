@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::Machine;
 use super::lock::try_lock_device;
 use super::panel::Panel;
-use brigade_net::files;
+use brigade_host::files;
 use brigade_protocol::{Condition, Mode};
 
 const FILE: &str = "readiness.json";

@@ -13,7 +13,7 @@ use crate::pairing::Pairing;
 use crate::search::Search;
 use brigade_api::kitchen::enrolment::{DevicesGrant, PairingView};
 use brigade_device::Directory;
-use brigade_net::files;
+use brigade_host::files;
 use brigade_net::tls::Dialer;
 use brigade_web::invitation::Code;
 

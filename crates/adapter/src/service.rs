@@ -11,8 +11,8 @@ use anyhow::{Context, Result, bail, ensure};
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 
+use brigade_host::files;
 use brigade_net::discovery::HINTS_FILE;
-use brigade_net::files;
 
 use crate::driver::Variables;
 use crate::pairing::{PAIRINGS, find_state_dir};

@@ -10,7 +10,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::info;
 
 use super::panel::Panel;
-use brigade_net::program::Program;
+use brigade_host::program::Program;
 use brigade_protocol::Mode;
 
 const CHECK_EVERY: Duration = Duration::from_millis(200);

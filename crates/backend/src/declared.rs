@@ -1,6 +1,6 @@
-//! Declares each key of the backend's configuration. See `brigade_net::config_keys`.
+//! Declares each key of the backend's configuration. See `brigade_host::config_keys`.
 
-use brigade_net::config_keys::Key;
+use brigade_host::config_keys::Key;
 
 /// A backup has all of these keys, and the content of each file. A restore chooses new values for the local ones.
 pub const DECLARED: &[Key] = &[

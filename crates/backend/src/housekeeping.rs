@@ -29,7 +29,7 @@ type Batch = for<'c> fn(&'c mut Connection, u64) -> BoxFuture<'c, Result<bool, E
 pub struct Housekeeping {
     pub(crate) core: Arc<Core>,
     pub(crate) signals: ChangeSignals,
-    pub(crate) backups: tokio::sync::watch::Sender<brigade_net::backups::Status>,
+    pub(crate) backups: tokio::sync::watch::Sender<brigade_host::backups::Status>,
 }
 
 impl Housekeeping {

@@ -7,8 +7,8 @@ use parking_lot::Mutex;
 use tokio::sync::{Notify, Semaphore};
 use tokio_util::sync::CancellationToken;
 
-use brigade_net::clock;
-use brigade_net::task::Task;
+use brigade_host::clock;
+use brigade_host::task::Task;
 use brigade_net::tls::Dialer;
 use brigade_web::webhook::Sender;
 

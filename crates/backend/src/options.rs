@@ -141,8 +141,8 @@ impl Default for BackupOptions {
 
 impl BackupOptions {
     /// Returns the scheduled backups and their copies.
-    pub fn find_copies(&self) -> Option<brigade_net::backup_copies::Copies> {
-        Some(brigade_net::backup_copies::Copies::new(self.dir.clone()?, "backend-", ".db"))
+    pub fn find_copies(&self) -> Option<brigade_host::backup_copies::Copies> {
+        Some(brigade_host::backup_copies::Copies::new(self.dir.clone()?, "backend-", ".db"))
     }
 }
 
@@ -227,7 +227,7 @@ impl Options {
             out.map(|(key, value, min, max)| format!("{key} is {value}: use {min} to {max}")).collect();
         faults.extend(languages::list_faults(&self.site.language_files));
         faults.extend(Calendar::new(&self.site.time_zone, &self.site.day_starts_at).err());
-        faults.extend(self.backup.dir.as_ref().and_then(|dir| brigade_net::input::find_tilde("backup.dir", dir)));
+        faults.extend(self.backup.dir.as_ref().and_then(|dir| brigade_host::input::find_tilde("backup.dir", dir)));
         for (platform, mapping) in &self.imports {
             faults.extend(mapping.secret_files.iter().filter_map(|(shop, path)| {
                 let why = check_secret_file(*platform, shop, path).err()?;
@@ -281,7 +281,7 @@ fn check_secret_file(platform: Platform, shop: &str, path: &Path) -> Result<(), 
         return Err("Square's events list no items, so they need a relay: see examples/square".to_owned());
     }
     token::check_name(shop).map_err(|why| why.to_string())?;
-    match brigade_net::input::read_secret(path) {
+    match brigade_host::input::read_secret(path) {
         Ok(secret) if secret.len() >= 16 => Ok(()),
         Ok(_) => Err("the secret could be guessed: use at least 16 characters".to_owned()),
         Err(error) => Err(format!("{} can't be read: {error}", path.display())),
@@ -291,7 +291,9 @@ fn check_secret_file(platform: Platform, shop: &str, path: &Path) -> Result<(), 
 /// Returns two shops whose files hold the same secret.
 fn find_shared_secret(files: &BTreeMap<String, PathBuf>) -> Option<[&String; 2]> {
     let mut shops = BTreeMap::new();
-    files.iter().find_map(|(shop, path)| Some([shops.insert(brigade_net::input::read_secret(path).ok()?, shop)?, shop]))
+    files
+        .iter()
+        .find_map(|(shop, path)| Some([shops.insert(brigade_host::input::read_secret(path).ok()?, shop)?, shop]))
 }
 
 /// Returns true if a database URL contains a password, either after the user's name or as a parameter.

@@ -282,7 +282,7 @@ impl Config {
     /// Reads the configuration from a file and the environment, without running `check`.
     pub fn read(path: &Path) -> Result<Self, Error> {
         let text =
-            brigade_net::input::read_text(path).map_err(|source| Error::File { path: path.to_owned(), source })?;
+            brigade_host::input::read_text(path).map_err(|source| Error::File { path: path.to_owned(), source })?;
         Self::parse(path, &text).map(Self::follow_machine)
     }
 

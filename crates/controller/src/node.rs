@@ -38,10 +38,10 @@ use crate::leader::backend_sync::relay::Relay;
 use crate::leader::{self, HeartbeatRecorder};
 use crate::upkeep::Upkeep;
 use crate::upkeep::upgrade::Watcher;
+use brigade_host::files;
+use brigade_host::program::Program;
+use brigade_host::task::{self, Task};
 use brigade_mqtt::broker::{Broker, Options as BrokerOptions};
-use brigade_net::files;
-use brigade_net::program::Program;
-use brigade_net::task::{self, Task};
 use brigade_net::tls::{self, Acceptor, Dialer};
 use brigade_replica::{self as raft, RaftNode};
 use brigade_web::telemetry;
@@ -102,7 +102,7 @@ async fn serve(config: Arc<Config>, watcher: Option<Arc<Watcher>>, stop: &Cancel
     let _own = claim(&config.data_dir)?;
     if let Some(copies) = config.find_copies() {
         // A network disk may hang, and must not keep the node from starting.
-        let removing = tokio::task::spawn_blocking(move || brigade_net::backups::remove_unfinished(&copies));
+        let removing = tokio::task::spawn_blocking(move || brigade_host::backups::remove_unfinished(&copies));
         drop(tokio::time::timeout(std::time::Duration::from_secs(2), removing).await);
     }
     renewal::update_names(&config).await;
@@ -126,12 +126,8 @@ async fn serve(config: Arc<Config>, watcher: Option<Arc<Watcher>>, stop: &Cancel
         Upkeep::new(node.clone(), config.clone(), webhook_sender.clone(), peers_dialer.clone(), status.clone());
     let routes = route_peers(node.clone(), recorder.clone(), status.subscribe()).merge(upkeep.route());
     let routes = routes.merge(enrolled::route_peers(&node, &config, status.subscribe(), stop));
-    let options = leader::Options {
-        signing_key,
-        broker_dialer: dialer.clone(),
-        peer_dialer: peers_dialer.clone(),
-        ..options
-    };
+    let options =
+        leader::Options { signing_key, broker_dialer: dialer.clone(), peer_dialer: peers_dialer.clone(), ..options };
     let options = Arc::new(options);
     let relay = Relay::new(node.clone(), options.clone());
     let routes = routes.merge(relay.route());

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use tokio::sync::Semaphore;
 
+use brigade_host::secret::digest_bytes;
 use brigade_kitchen::Photo;
-use brigade_net::secret::digest_bytes;
 use brigade_net::tls::Dialer;
 
 const BYTES_MAX: usize = 4 << 20;

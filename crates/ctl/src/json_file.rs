@@ -20,7 +20,7 @@ pub(super) struct JsonFile {
 impl JsonFile {
     pub(crate) fn read(path: &Path) -> Result<Self, Failure> {
         let fail = |why| Failure::File { path: path.to_owned(), why };
-        let text = brigade_net::input::read_text(path).map_err(fail)?;
+        let text = brigade_host::input::read_text(path).map_err(fail)?;
         let body = json::parse(text.as_bytes()).map_err(|why| fail(why.into()))?;
         Ok(Self { path: path.to_owned(), text, body, prefix: String::new() })
     }

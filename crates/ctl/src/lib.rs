@@ -8,7 +8,7 @@
 
 // Unlike the standard macros, these don't panic if the reader has gone.
 #[macro_use(eprintln)]
-extern crate brigade_net;
+extern crate brigade_host;
 
 pub mod access;
 mod client;

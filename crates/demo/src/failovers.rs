@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde::Serialize;
 use tokio::time::{sleep, timeout};
 
-use brigade_net::clock::boottime_ms;
+use brigade_host::clock::boottime_ms;
 
 use super::kitchen::Kitchen;
 use super::nodes::NodeFault;

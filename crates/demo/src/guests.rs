@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tokio::time::sleep;
 
 use brigade_api::parse_rfc3339;
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 
 use super::kitchen::Kitchen;
 

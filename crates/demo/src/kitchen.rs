@@ -12,8 +12,8 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use brigade_host::clock::boottime_ms;
 use brigade_kitchen::PizzaId;
-use brigade_net::clock::boottime_ms;
 use brigade_protocol::{Action, DeviceId};
 
 use super::failovers::{Failover, follow_record};

@@ -10,7 +10,7 @@
 
 // Unlike the standard macros, these don't panic if the reader has gone.
 #[macro_use(println, eprintln)]
-extern crate brigade_net;
+extern crate brigade_host;
 
 mod control;
 mod damage;
@@ -47,10 +47,10 @@ use local::{Placed, Plan, Processes, Record, Site, wait_until_open};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use brigade_host::clock::boottime_ms;
+use brigade_host::shutdown;
 use brigade_kitchen::Settings;
 use brigade_kitchen::schedule::limit::Line;
-use brigade_net::clock::boottime_ms;
-use brigade_net::shutdown;
 use brigade_simulate_cli::order_file::ExportArgs;
 use brigade_simulate_cli::priced_menu::parse_currency;
 use brigade_simulate_cli::replay::{Day, parse_zone};
@@ -216,11 +216,11 @@ impl Args {
 pub async fn run(args: Args) -> ExitCode {
     let stop = match shutdown::on_signals() {
         Ok(stop) => stop,
-        Err(error) => return brigade_net::exit::exit_code(Err(anyhow::Error::from(error))),
+        Err(error) => return brigade_host::exit::exit_code(Err(anyhow::Error::from(error))),
     };
     let replay = match args.load_replay() {
         Ok(replay) => replay,
-        Err(error) => return brigade_net::exit::exit_code(Err(error)),
+        Err(error) => return brigade_host::exit::exit_code(Err(error)),
     };
     if let Some(kitchens) = args.kitchens {
         return pool::run(&args, kitchens, &stop).await;
@@ -232,7 +232,7 @@ pub async fn run(args: Args) -> ExitCode {
             ExitCode::FAILURE
         }
         Err(_) if args.is_ended_by_user(&stop) => ExitCode::SUCCESS,
-        Err(error) => brigade_net::exit::exit_code(Err(error)),
+        Err(error) => brigade_host::exit::exit_code(Err(error)),
     }
 }
 

@@ -7,7 +7,7 @@ use rustix::process::Signal;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, timeout};
 
-use brigade_net::clock::boottime_ms;
+use brigade_host::clock::boottime_ms;
 
 use super::kitchen::Kitchen;
 use super::say;

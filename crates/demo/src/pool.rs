@@ -106,7 +106,7 @@ pub(crate) async fn run(args: &Args, kitchens: u32, stop: &CancellationToken) ->
             ExitCode::FAILURE
         }
         Err(_) if args.is_ended_by_user(stop) => ExitCode::SUCCESS,
-        Err(error) => brigade_net::exit::exit_code(Err(error)),
+        Err(error) => brigade_host::exit::exit_code(Err(error)),
     }
 }
 

@@ -8,8 +8,8 @@ use jiff::civil::Date;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
+use brigade_host::clock::wall_ms;
 use brigade_kitchen::{Item, Millis, Settings};
-use brigade_net::clock::wall_ms;
 use brigade_simulate::order_file::{Clock, Order};
 use brigade_simulate::time_of_day;
 use brigade_simulate_cli::menu::Menu;

@@ -80,7 +80,7 @@ pub(super) async fn strike(
     kitchen.robots.lock().faults.insert(robot.clone(), Some(fault));
     // The demo's own jams come with a cook, and `damage` judges them more strictly.
     if cook.is_none() {
-        kitchen.score.lock().note_outage(brigade_net::clock::boottime_ms(), REPAIR_DELAY);
+        kitchen.score.lock().note_outage(brigade_host::clock::boottime_ms(), REPAIR_DELAY);
     }
     kitchen.spawn(repair(kitchen.clone(), robot.clone(), fault, cook));
     Ok(true)

@@ -8,7 +8,7 @@ use axum::{Json, Router};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use brigade_net::clock::boottime_ms;
+use brigade_host::clock::boottime_ms;
 use brigade_protocol::DeviceId;
 
 use super::control::{Kind, Problem, report_failure};

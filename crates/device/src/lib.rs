@@ -28,7 +28,7 @@ pub mod session;
 mod succession;
 mod verifier;
 
-pub use brigade_net::shutdown;
+pub use brigade_host::shutdown;
 pub use brigade_net::tls::Dialer;
 pub use brigade_protocol as protocol;
 pub use directory::Directory;

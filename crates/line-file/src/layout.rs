@@ -18,7 +18,7 @@ impl Line {
     /// Reads the line file at `path`, or the ready-made line with that name. A file takes precedence.
     pub fn read_text(path: &Path) -> Result<String, Error> {
         let ready_made = READY_MADE.iter().find(|(name, _)| Path::new(name) == path && !path.is_file());
-        let text = ready_made.map_or_else(|| brigade_net::input::read_text(path), |(_, text)| Ok((*text).to_owned()));
+        let text = ready_made.map_or_else(|| brigade_host::input::read_text(path), |(_, text)| Ok((*text).to_owned()));
         text.map_err(|error| Error::Read { path: path.to_owned(), why: error.to_string() })
     }
 }

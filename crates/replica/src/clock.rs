@@ -18,8 +18,8 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use rustix::time::{ClockId, clock_gettime};
 
+use brigade_host::clock::boottime_ms;
 use brigade_kitchen::Millis;
-use brigade_net::clock::boottime_ms;
 
 /// A replicated time, together with the reading of the local clock when that time was received.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

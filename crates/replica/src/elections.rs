@@ -11,7 +11,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use brigade_net::task::{self, Task};
+use brigade_host::task::{self, Task};
 
 use crate::options::Options;
 use crate::stretch::stretch;

@@ -33,7 +33,7 @@ impl Group {
     pub(crate) async fn write(self: &Arc<Self>, raft: &Raft, entry: Arc<Entry>) -> Written {
         let (done, written) = oneshot::channel();
         if self.join(Proposal(entry), done) {
-            brigade_net::task::spawn_brief(send(self.clone(), raft.clone()));
+            brigade_host::task::spawn_brief(send(self.clone(), raft.clone()));
         }
         written.await.unwrap_or(Err(RaftError::Fatal(Fatal::Stopped)))
     }

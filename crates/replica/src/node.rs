@@ -14,8 +14,8 @@ use openraft::async_runtime::watch::WatchReceiver;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, broadcast, watch};
 
+use brigade_host::task::Task;
 use brigade_kitchen::{Kitchen, Millis, NodeId, Rules};
-use brigade_net::task::Task;
 
 use super::clock::{Anchor, SleepGuard};
 use super::contact::{self, Contacts};

@@ -103,7 +103,7 @@ impl RaftNode {
         epoch: Option<Epoch>,
         asked: Option<AuditContext>,
     ) -> Result<Proposed, ProposeError> {
-        brigade_net::task::expect_wait(self.options().propose_limit);
+        brigade_host::task::expect_wait(self.options().propose_limit);
         let limit = Instant::now() + self.options().propose_limit;
         // A new kitchen's first entry sets its rules. A second one, from a concurrent call, changes nothing.
         if self.with_kitchen(Kitchen::is_outdated) {

@@ -9,8 +9,8 @@ use std::sync::{Arc, RwLock, RwLockReadGuard};
 use parking_lot::Mutex;
 use tokio::sync::{broadcast, watch};
 
+use brigade_host::clock::boottime_ms;
 use brigade_kitchen::{Kitchen, Millis};
-use brigade_net::clock::boottime_ms;
 
 use super::clock::{Anchor, ReplicatedClock, Stamp};
 use super::conversion::Conversion;

@@ -11,7 +11,7 @@ use std::time::Duration;
 use openraft::AsyncRuntime;
 use openraft::impls::TokioRuntime;
 
-use brigade_net::task::Task;
+use brigade_host::task::Task;
 
 use crate::node::RaftNode;
 use crate::options::Options;

@@ -14,9 +14,9 @@ use brigade_controller::node::backups::file_name;
 use brigade_ctl::output::table::{pairs, table};
 use brigade_ctl::output::time::{format_wall, time};
 use brigade_ctl::{Failure, Out, Session, text};
+use brigade_host::clock::wall_ms;
+use brigade_host::files;
 use brigade_kitchen::Token;
-use brigade_net::clock::wall_ms;
-use brigade_net::files;
 use brigade_replica::backup;
 
 #[derive(Clone, Debug, Args)]

@@ -13,8 +13,8 @@ use brigade_controller::config::shared::{list_inherited, select_inherited};
 use brigade_ctl::output::table::pairs;
 use brigade_ctl::output::time::format_wall;
 use brigade_ctl::{Failure, Out, Session, parse, text};
+use brigade_host::exit::format_error;
 use brigade_kitchen::enrolment::NodeSettings;
-use brigade_net::exit::format_error;
 use brigade_replica::backup;
 
 use crate::init::rehearse_restore;

@@ -13,10 +13,10 @@ use brigade_api::kitchen::upkeep::COPY_COMMAND;
 use brigade_controller::config::Config;
 use brigade_controller::config::declared::find_key;
 use brigade_controller::config::shared::{POLLED, select_inherited};
+use brigade_host::{files, secret};
 use brigade_kitchen::Rules;
 use brigade_kitchen::enrolment::NodeSettings;
 use brigade_kitchen::text::escape_controls;
-use brigade_net::{files, secret};
 use brigade_web::invitation::{Code, Kind};
 
 use super::home::{Home, Server};

@@ -9,8 +9,8 @@ use brigade_api::kitchen::cluster::{ClusterView, ReadyView};
 use brigade_api::kitchen::enrolment::{NodeGrant, NodeRequest};
 use brigade_controller::config::{Config, shared};
 use brigade_controller::enrolment::timers::measure_sync_ms;
-use brigade_net::exit::exit_code;
-use brigade_net::files;
+use brigade_host::exit::exit_code;
+use brigade_host::files;
 use brigade_web::invitation::{self, Code};
 
 use super::Placement;
@@ -65,7 +65,7 @@ impl Args {
         let mut code = Code::parse_as(&self.token, invitation::Kind::Node)?;
         let voucher = take_voucher(&mut code);
         let home = Home::choose(Server::Node, self.placement.dir.as_deref())?;
-        let owner = format!("CA {}", brigade_net::secret::digest(&format!("{:?}", code.fingerprint)));
+        let owner = format!("CA {}", brigade_host::secret::digest(&format!("{:?}", code.fingerprint)));
         let mut progress = Progress::begin(home, &owner, &code.secret.to_string())?;
         if progress.home.is_configured() {
             return check_same_address(&progress.home, self.placement.address.as_deref()).map(|()| progress);

@@ -5,7 +5,7 @@ use std::process::{Command, ExitCode};
 
 use anyhow::{Context, Result, ensure};
 
-use brigade_net::exit::{exit_code, format_error};
+use brigade_host::exit::{exit_code, format_error};
 
 use super::home::Home;
 

@@ -11,7 +11,7 @@
 
 // Unlike the standard macros, these don't panic if the reader has gone.
 #[macro_use(print, println, eprintln)]
-extern crate brigade_net;
+extern crate brigade_host;
 
 pub mod backend;
 pub mod backup;

@@ -61,7 +61,7 @@ impl LocalNode {
     /// Prepares a request to a URL of this kitchen.
     pub fn request(&self, method: Method, url: &str) -> Result<RequestBuilder> {
         let request = Dialer::trusting(&self.ca)?.http().timeout(TIMEOUT).build()?.request(method, url);
-        Ok(request.bearer_auth(brigade_net::input::read_text(&self.token_file)?.trim()))
+        Ok(request.bearer_auth(brigade_host::input::read_text(&self.token_file)?.trim()))
     }
 
     pub async fn get<T: DeserializeOwned>(&self, url: &str) -> Result<T> {

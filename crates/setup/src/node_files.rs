@@ -8,7 +8,7 @@ use anyhow::{Context, Result};
 use brigade_api::kitchen::enrolment::{GrantedPeer, NodeGrant};
 use brigade_controller::config::Config;
 use brigade_controller::enrolment::keys;
-use brigade_net::files;
+use brigade_host::files;
 
 use super::home::Home;
 use super::inherited::Inherited;

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Result, bail};
 use serde::{Deserialize, Serialize};
 
-use brigade_net::{files, secret};
+use brigade_host::{files, secret};
 
 use super::home::Home;
 

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 
 use brigade_adapter::service::store_hints;
+use brigade_host::files;
 use brigade_net::address::{CHOSEN_FILE, is_own};
 use brigade_net::discovery::HINTS_FILE;
-use brigade_net::files;
 
 use super::home::{Home, Server};
 

@@ -9,7 +9,7 @@ use anyhow::{Context, Result, ensure};
 use brigade_controller::config::Config;
 use brigade_controller::node;
 use brigade_ctl::Confirm;
-use brigade_net::files;
+use brigade_host::files;
 
 use super::home::{Home, Server};
 use super::launch::{is_service, run as run_program};

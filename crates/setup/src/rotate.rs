@@ -16,7 +16,7 @@ use brigade_controller::config::Config;
 use brigade_controller::enrolment::keys::{self, CLUSTER_SECRET, SIGNING_KEY};
 use brigade_controller::enrolment::rotation::{PATH, Phase, Report, Request, Step};
 use brigade_ctl::Confirm;
-use brigade_net::files;
+use brigade_host::files;
 use brigade_net::tls::authority::Authority;
 use brigade_net::tls::pinning::format_fingerprint;
 use brigade_net::tls::renewal::Existing;

@@ -21,5 +21,5 @@ pub(crate) fn create_scratch(backup: &Path) -> io::Result<TempDir> {
         return Err(io::Error::other(text));
     }
     let scratch = tempfile::Builder::new().prefix("brigade-rehearsal-").tempdir_in(parent)?;
-    brigade_net::files::create_private_directory(scratch.path()).map(|()| scratch)
+    brigade_host::files::create_private_directory(scratch.path()).map(|()| scratch)
 }

@@ -6,7 +6,7 @@ use std::process::{Command, ExitCode};
 
 use brigade_controller::config::Config;
 use brigade_controller::node;
-use brigade_net::exit::{exit_code, format_error};
+use brigade_host::exit::{exit_code, format_error};
 use brigade_web::telemetry;
 
 /// Exit code for an invalid configuration.
@@ -49,7 +49,7 @@ pub async fn serve_node(path: &Path) -> ExitCode {
 pub(crate) fn restart(server: &str, path: &Path) -> ExitCode {
     let running = Some(PathBuf::from("/proc/self/exe")).filter(|program| program.exists());
     let program = running.or_else(|| std::env::current_exe().ok()).unwrap_or_else(|| "brigade".into());
-    brigade_net::output::close_log();
+    brigade_host::output::close_log();
     let error = Command::new(program).arg0("brigade").args([server, "--config"]).arg(path).exec();
     eprintln!("brigade: the server can't restart itself ({error}): start it again");
     ExitCode::FAILURE

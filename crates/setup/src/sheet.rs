@@ -10,8 +10,8 @@ use brigade_api::kitchen::upkeep::BackupsView;
 use brigade_api::kitchen::upkeep::COPY_COMMAND;
 use brigade_backend::recovery::machine::{RecoveryKey, find_keys};
 use brigade_controller::config::Config;
+use brigade_host::backup_copies::list_rclone_configurations;
 use brigade_kitchen::text::escape_controls;
-use brigade_net::backup_copies::list_rclone_configurations;
 
 use super::home::{Home, Server};
 use super::local_node::LocalNode;
@@ -114,7 +114,7 @@ fn describe_copies(text: &mut String, command: Option<&str>) -> Result<()> {
     };
     writeln!(text, "\nThe backups are copied by:\n    {command}")?;
     for path in list_rclone_configurations(command) {
-        let content = brigade_net::input::read_text(&path).with_context(|| {
+        let content = brigade_host::input::read_text(&path).with_context(|| {
             format!(
                 "can't read {}, so the sheet would lack the passwords: print it as root, where the copies work",
                 path.display()

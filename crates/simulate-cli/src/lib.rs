@@ -10,11 +10,10 @@
 
 // Unlike the standard macros, these don't panic if the reader has gone.
 #[macro_use(println, eprintln)]
-extern crate brigade_net;
+extern crate brigade_host;
 
 mod answer;
 mod args;
-mod conveyor;
 mod day_report;
 pub mod floor;
 pub mod menu;
@@ -55,11 +54,11 @@ pub async fn run(args: Args) -> ExitCode {
         Ok(scenario) => scenario,
         Err(error) => {
             let is_unreachable = error.downcast_ref::<replay::Unreachable>().is_some();
-            let code = brigade_net::exit::exit_code(Err(error));
+            let code = brigade_host::exit::exit_code(Err(error));
             return if is_unreachable { ExitCode::from(UNREACHABLE) } else { code };
         }
     };
-    brigade_net::exit::exit_code(match args.serve {
+    brigade_host::exit::exit_code(match args.serve {
         Some(port) => serve::run(port, args, scenario).await,
         None if args.report => day_report::print_report(&args, &scenario),
         None => simulate(&args, &scenario),

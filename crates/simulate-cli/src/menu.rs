@@ -36,7 +36,7 @@ impl Menu {
             "reference" => Ok(Self::Reference),
             path => {
                 let help = "--menu must be built-in, reference or a file";
-                let bytes = brigade_net::input::read_bytes(path, brigade_menu::FILE_BYTES_MAX)
+                let bytes = brigade_host::input::read_bytes(path, brigade_menu::FILE_BYTES_MAX)
                     .with_context(|| format!("can't read the menu file {path} ({help})"))?;
                 if is_spreadsheet(path, &bytes) {
                     return Self::import(&bytes).with_context(|| format!("the menu {path}"));

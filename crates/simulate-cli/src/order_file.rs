@@ -46,7 +46,7 @@ pub struct FileOrders {
 
 impl FileOrders {
     pub fn load(path: &Path, menu: &[Recipe], options: &Options) -> Result<Self> {
-        let bytes = brigade_net::input::read_bytes(path, super::orders::FILE_BYTES_MAX)
+        let bytes = brigade_host::input::read_bytes(path, super::orders::FILE_BYTES_MAX)
             .with_context(|| format!("can't read orders from {}", path.display()))?;
         let path = path.display().to_string();
         let file = OrderFile::parse(&bytes, menu, options).with_context(|| format!("the orders {path}"))?;

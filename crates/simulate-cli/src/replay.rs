@@ -71,7 +71,7 @@ pub async fn read(from: &str, named: Option<Menu>, args: &Args) -> Result<(Menu,
     if from.starts_with("http://") || from.starts_with("https://") {
         return replica::read(from, named, args).await;
     }
-    let bytes = brigade_net::input::read_bytes(from, super::orders::FILE_BYTES_MAX)
+    let bytes = brigade_host::input::read_bytes(from, super::orders::FILE_BYTES_MAX)
         .with_context(|| format!("can't read orders from {from}"))?;
     let (text, _) = decode_text(&bytes).with_context(|| format!("the orders {from}"))?;
     let orders = from_json(&text).with_context(|| format!("the orders {from}"))?;

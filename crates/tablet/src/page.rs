@@ -16,7 +16,7 @@ use axum::routing::{get, post};
 use axum::{Json, Router};
 use serde::Deserialize;
 
-use brigade_net::{clock, secret};
+use brigade_host::{clock, secret};
 use brigade_protocol::{Attempt, Id, Verdict};
 use brigade_web::page::{TABLET, route_files};
 use brigade_web::{bearer, parse_json, problems};

@@ -8,7 +8,7 @@ use tracing_subscriber::field::RecordFields;
 use tracing_subscriber::fmt::FormatFields;
 use tracing_subscriber::fmt::format::{DefaultFields, Writer};
 
-use brigade_net::output::Log;
+use brigade_host::output::Log;
 
 /// Escapes the message and fields of a text log line. Colour codes in the rest of the line are preserved.
 pub(crate) struct EscapedFields;

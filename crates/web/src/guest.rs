@@ -41,7 +41,7 @@ impl Signer {
 
     /// Returns true if the key in `query` was signed with this token for this order.
     pub fn has_signed(&self, order: Subject<'_>, query: &GuestQuery) -> bool {
-        brigade_net::secret::is_same(&self.sign(order), &query.key)
+        brigade_host::secret::is_same(&self.sign(order), &query.key)
     }
 
     /// Returns the link for an order. Fails if `base` is too long.

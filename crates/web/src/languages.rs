@@ -14,7 +14,7 @@ pub const PATH: &str = "/text/added.json";
 pub type LanguageFiles = BTreeMap<String, PathBuf>;
 
 fn read_file(code: &str, path: &Path) -> Result<LanguageFile, String> {
-    let json = brigade_net::input::read_text(path).map_err(|error| error.to_string());
+    let json = brigade_host::input::read_text(path).map_err(|error| error.to_string());
     let file = json.and_then(|json| LanguageFile::parse(code, &json));
     file.map_err(|why| format!("site.language_files.{code}: {}: {why}", path.display()))
 }

@@ -16,9 +16,9 @@ use tracing_subscriber::filter::{LevelFilter, filter_fn};
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 
-use brigade_net::output::{Log, count_dropped_lines, queue_log};
-use brigade_net::shutdown;
-use brigade_net::task::{self, Task};
+use brigade_host::output::{Log, count_dropped_lines, queue_log};
+use brigade_host::shutdown;
+use brigade_host::task::{self, Task};
 
 use super::escape::{EscapedFields, EscapedLines};
 
@@ -48,7 +48,7 @@ pub enum LogFormat {
 }
 
 /// Prepares a program that runs until it is stopped: a log that never makes it wait, signals, and the watchdog for its tasks. Returns a
-/// token that is cancelled by a signal or a failed task. The program must end with `brigade_net::output::conclude`.
+/// token that is cancelled by a signal or a failed task. The program must end with `brigade_host::output::conclude`.
 pub fn start_daemon(options: &Options) -> std::io::Result<CancellationToken> {
     queue_log();
     start(options);

@@ -28,7 +28,7 @@ fn running_backend_rejects_token_revoked_from_command_line() {
     assert!(audit.contains("command line") && audit.contains("operator ann"), "{audit}");
     let list = run_backend(dir.path(), &["tokens"]).stdout;
     let row: Vec<&str> = list.lines().nth(1).unwrap().split_whitespace().collect();
-    let in_88_days = brigade_api::rfc3339(brigade_net::clock::wall_ms() + 88 * 86_400_000);
+    let in_88_days = brigade_api::rfc3339(brigade_host::clock::wall_ms() + 88 * 86_400_000);
     assert!(row[1] == "ann" && row[4] > in_88_days.as_str() && !list.contains(token.trim()), "{list}");
     assert_eq!(run_backend(dir.path(), &["revoke", row[0], "--yes"]).code(), 0);
     assert_ne!(ctl(&["tokens", "list"]).code(), 0);

@@ -294,7 +294,7 @@ fn times_are_the_kitchens_in_tables_and_utc_in_json() {
         command.env("TZ", "America/Chicago");
         run(command)
     };
-    let day = brigade_api::rfc3339(brigade_net::clock::wall_ms() + 3 * 86_400_000)[..10].to_owned();
+    let day = brigade_api::rfc3339(brigade_host::clock::wall_ms() + 3 * 86_400_000)[..10].to_owned();
     let until = format!("{day}T10:04:00.000Z");
     // A new kitchen may reject this command until it has raised its rules version.
     let mark = || show(&["sold-out", "recipe", "funghi", "--until", &until, "--json"]).stdout;

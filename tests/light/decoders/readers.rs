@@ -58,7 +58,7 @@ proptest! {
         let (file, text) = (tempfile::NamedTempFile::new().unwrap(), format!("\u{feff}{}", lines.join(&end)));
         let bytes: Vec<u8> = if is_wide { text.encode_utf16().flat_map(u16::to_be_bytes).collect() } else { text.into() };
         std::fs::write(&file, bytes).unwrap();
-        prop_assert_eq!(brigade_net::input::read_text(&file).unwrap(), lines.join("\n"));
+        prop_assert_eq!(brigade_host::input::read_text(&file).unwrap(), lines.join("\n"));
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use brigade_api::hours::HoursBody;
 use brigade_api::{parse_rfc3339, rfc3339};
 use brigade_controller::config::SiteConfig;
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 

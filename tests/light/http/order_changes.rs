@@ -1,7 +1,7 @@
 //! Tests scheduled orders, ticket details and order changes, over HTTP and on the command line.
 
 use brigade_api::rfc3339;
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 

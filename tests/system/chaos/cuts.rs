@@ -97,7 +97,7 @@ fn devices_fail_over_when_controllers_cannot_reach_broker() {
         let its = history.devices().filter(|(_, f)| f.event == "instructed" && f.device == *device);
         its.map(|(_, f)| f.t_ms).find(|t_ms| *t_ms > at + 1_000)
     };
-    kitchen.wait_until("the devices have had time to switch", |_| brigade_net::clock::boottime_ms() > at + 3_000);
+    kitchen.wait_until("the devices have had time to switch", |_| brigade_host::clock::boottime_ms() > at + 3_000);
     // A device may have received no instructions simply because the scheduler has no task for it. To force an instruction, briefly put each
     // of these devices on hold.
     let history = kitchen.history();
@@ -127,7 +127,7 @@ fn partitioned_devices_do_not_start_tasks_without_lease() {
         // The proxy buffers all messages while the link is cut. Keep the link cut until every buffered lease has expired.
         let history = d.history();
         let quiet = history.devices().filter(|(_, f)| f.event == "leased").map(|(_, f)| f.t_ms).max().unwrap_or(0);
-        brigade_net::clock::boottime_ms() > quiet.max(at) + 3_500
+        brigade_host::clock::boottime_ms() > quiet.max(at) + 3_500
     });
     kitchen.heal();
     kitchen.finish_and_verify(&[Need::Cut]);

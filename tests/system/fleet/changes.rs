@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use brigade_api::rfc3339;
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use brigade_testkit::patience::wait_within;
 use reqwest::Method;
 use serde_json::{Value, json};

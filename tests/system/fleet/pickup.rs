@@ -1,7 +1,7 @@
 //! Tests pickup orders and opening hours with real processes, on both databases.
 
 use brigade_api::rfc3339;
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use reqwest::Method;
 use serde_json::{Value, json};
 

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use brigade::cli::local::Record;
 use brigade_api::{parse_rfc3339, rfc3339};
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use brigade_protocol::Epoch;
 use brigade_testkit::cluster::Cluster;
 use brigade_testkit::process::{brigade, wait_for};

@@ -4,10 +4,10 @@ use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
+use brigade_host::secret::hex;
 use brigade_kitchen::state::rows;
 use brigade_kitchen::state::rows::{InMemory, decode};
 use brigade_kitchen::{Entry, Kitchen, Rules};
-use brigade_net::secret::hex;
 use flate2::read::GzDecoder;
 use sha2::{Digest, Sha256};
 

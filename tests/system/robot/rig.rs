@@ -49,7 +49,7 @@ impl Rig {
     }
 
     pub fn write_file(&self, name: &str, text: &str) {
-        brigade_net::files::replace(&self.path(name), text, 0o700).unwrap();
+        brigade_host::files::replace(&self.path(name), text, 0o700).unwrap();
     }
 
     pub async fn connect_controller(&self) -> Controller {

@@ -66,7 +66,7 @@ fn trial_fails_with_the_cause_and_starts_no_later_step() {
     ];
     for (options, script, cause, calls) in cases {
         let dir = create_machine(script);
-        brigade_net::files::replace(&dir.path().join("pressed"), r#"echo '{"estop": true}'"#, 0o700).unwrap();
+        brigade_host::files::replace(&dir.path().join("pressed"), r#"echo '{"estop": true}'"#, 0o700).unwrap();
         let ended = run(create_trial(dir.path(), &format!("--kind before-oven --name tried --yes {options}")));
         assert!(ended.code() == 1 && ended.stderr.lines().last().unwrap().contains(cause), "{}", ended.stderr);
         // After a failed `stop`, a helper process sends another one.

@@ -42,7 +42,7 @@ fn export_and_audit_log_use_business_days() {
     let kitchen = Kitchen::open_with(|node| node.more.insert_str(0, site)).with_devices();
     kitchen.order("late-guest");
     kitchen.wait_until_ready("late-guest");
-    let today = &rfc3339(brigade_net::clock::wall_ms())[..10];
+    let today = &rfc3339(brigade_host::clock::wall_ms())[..10];
     for command in [&["food-safety", "export"][..], &["audit"]] {
         let finds = |range: &[&str]| kitchen.ctl(&[command, range].concat()).contains("late-guest");
         assert!(finds(&["--to", today]) && !finds(&["--from", today]));

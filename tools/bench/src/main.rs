@@ -45,8 +45,8 @@ use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
 use brigade_api::rfc3339;
-use brigade_net::clock::wall_ms;
-use brigade_net::shutdown;
+use brigade_host::clock::wall_ms;
+use brigade_host::shutdown;
 use distribution::{Distribution, Spread};
 
 /// Benchmark Brigade and compare the results with this machine's hardware limits

@@ -34,7 +34,7 @@ pub(super) struct Cost {
 pub(super) struct Comparison(BTreeMap<&'static str, [Distribution; 2]>);
 
 pub(super) fn measure_cost() -> Result<Cost> {
-    let key: SigningKey = brigade_net::secret::draw("").parse()?;
+    let key: SigningKey = brigade_host::secret::draw("").parse()?;
     let mut verifier = Verifier::new(vec![key.public_key()]);
     let (mut sign_us, mut verify_us) = (Vec::new(), Vec::new());
     for counter in 0..SAMPLES {

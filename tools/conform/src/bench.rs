@@ -11,8 +11,8 @@ use super::lateness::Lateness;
 use super::seen::Seen;
 use super::watch::Watch;
 use super::{Error, Options, Stop};
+use brigade_host::clock;
 use brigade_mqtt::{self as mqtt, Client, Event, Publication, Qos};
-use brigade_net::clock;
 use brigade_protocol::{
     AllCmd, Attempt, Cmd, CommandResult, Epoch, Facts, Heartbeat, Id, InstructionId, LEASE_MS, Leader, LeaderState,
     Leaf, Lease, Message, Millis, Op, State, TaskLine, Topic, ZoneOp, signature,

@@ -127,8 +127,8 @@ impl Bench {
 
     /// Gives the machine time to start moving, so that a check of its stopping behaviour is meaningful.
     pub(super) async fn wait_for_motion(&mut self) -> Result<(), Stop> {
-        let (lane, deadline) = (self.lane(), brigade_net::clock::boottime_ms() + super::work::LONG_MS / 2);
-        while brigade_net::clock::boottime_ms() < deadline
+        let (lane, deadline) = (self.lane(), brigade_host::clock::boottime_ms() + super::work::LONG_MS / 2);
+        while brigade_host::clock::boottime_ms() < deadline
             && self.hands.still.is_automated()
             && self.hands.still.work("still", lane).await.is_ok()
         {

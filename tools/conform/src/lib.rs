@@ -27,8 +27,8 @@ pub use self::rules::{Rule, rules};
 
 use self::bench::Bench;
 use self::checks::Check;
+use brigade_host::clock;
 use brigade_mqtt as mqtt;
-use brigade_net::clock;
 use brigade_net::tls::Dialer;
 use brigade_protocol::signature::SigningKey;
 use brigade_protocol::{DeviceId, Epoch, Id, Millis};

@@ -147,7 +147,7 @@ fn print_rules(is_json: bool) {
 }
 
 fn read_signing_key(path: &Path) -> Result<SigningKey> {
-    let text = brigade_net::input::read_text(path).with_context(|| format!("can't read {}", path.display()))?;
+    let text = brigade_host::input::read_text(path).with_context(|| format!("can't read {}", path.display()))?;
     let key: SigningKey = text.parse().with_context(|| format!("{} is invalid", path.display()))?;
     eprintln!("The device must trust the public key {}", key.public_key());
     Ok(key)

@@ -1,6 +1,6 @@
 //! Messages received from the device so far.
 
-use brigade_net::clock;
+use brigade_host::clock;
 use brigade_protocol::{
     Attempt, CommandResult, Conn, ConnState, Epoch, Facts, Heartbeat, InstructionId, Message, Millis, State, TaskState,
 };

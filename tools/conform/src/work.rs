@@ -3,7 +3,7 @@
 use super::bench::Bench;
 use super::hands::MANUAL_STEP_TIMEOUT_MS;
 use super::{Stop, expect, skip};
-use brigade_net::clock;
+use brigade_host::clock;
 use brigade_protocol::{
     Action, After, Attempt, CancelClass, CommandResult, Condition, DeviceKind, Id, InstructionId, Lane, Millis, Op,
     Params, Setting, TaskStart, TaskState, ZoneOp,

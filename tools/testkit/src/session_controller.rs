@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
+use brigade_host::clock;
 use brigade_mqtt::{Client, Event, Options, Publication, Qos};
-use brigade_net::clock;
 use brigade_protocol::*;
 
 /// Maximum time to wait for a condition. It is much longer than the adapter's 10 s timeout for a hung program.

@@ -11,7 +11,7 @@ use anyhow::{Context, Result, bail, ensure};
 
 use crate::lock::try_lock_device;
 use crate::{Machine, pairing, service};
-use brigade_net::secret;
+use brigade_host::secret;
 use brigade_protocol::DeviceId;
 
 /// The directory of the trials' own state. No kitchen's name contains `@`.
@@ -59,7 +59,7 @@ pub(super) fn exclude_kitchens(id: &DeviceId, machine: &Machine, is_named: bool,
 /// A second trial must not wait for the first: it would move the machine just when a person has stopped it.
 fn exclude_trials(own: &Path) -> Result<File> {
     let dir = own.join(TRIALS);
-    let open = || brigade_net::files::create_private_directory(&dir).and_then(|()| File::create(dir.join("@lock")));
+    let open = || brigade_host::files::create_private_directory(&dir).and_then(|()| File::create(dir.join("@lock")));
     let lock = open().with_context(|| format!("can't write to {}", dir.display()))?;
     lock.try_lock().context("another trial is running on this computer, so nothing was moved: end it first")?;
     Ok(lock)

@@ -147,7 +147,7 @@ pub(crate) async fn run(
     bench.operate(work).await?;
     // This follows the last `stop`, so that no line of the log gets copied with it.
     if let Some(settings) = settings {
-        brigade_net::output::close_log();
+        brigade_host::output::close_log();
         print!("\nPut this into cell.toml, and pair with `brigade robot --join CODE --file cell.toml`:\n\n{settings}");
     }
     Ok(())

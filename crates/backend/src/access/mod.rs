@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use brigade_protocol::Id;
 use brigade_web::access::{Bucket, Credential, Gate, Limiter, token};
 

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use brigade_api::FieldError;
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use brigade_protocol::Id;
 use brigade_web::access::token;
 

@@ -27,7 +27,7 @@ pub(crate) async fn keep_menu(
     document: MenuDocument,
 ) -> Result<(), ConfigurationError> {
     let (digest, document) = convert(move || {
-        let digest = |menu: Menu| brigade_net::secret::digest(&encode_without_prices(&menu));
+        let digest = |menu: Menu| brigade_host::secret::digest(&encode_without_prices(&menu));
         (expand_menu(&document).map(digest), document)
     })
     .await;

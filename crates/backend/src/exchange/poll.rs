@@ -15,7 +15,7 @@ use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use brigade_api::menu::MenuDocumentView;
-use brigade_net::task::{Task, spawn_brief, with_clone};
+use brigade_host::task::{Task, spawn_brief, with_clone};
 use brigade_net::tls::Dialer;
 use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
 use brigade_protocol::{Id, Millis};

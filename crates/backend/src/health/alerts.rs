@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use brigade_api::Message;
-use brigade_net::backups::Status;
+use brigade_host::backups::Status;
 use brigade_protocol::Id;
 use brigade_protocol::health::KitchenProblem;
 use brigade_types::webhook::AlertLog;

@@ -4,7 +4,7 @@ pub(crate) mod alerts;
 
 use std::time::Duration;
 
-use brigade_net::task;
+use brigade_host::task;
 use brigade_protocol::Millis;
 
 use crate::core::Core;

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 
-use brigade_net::backups::{Contents, Plan, Room, Source, Status, parse_time, remove_unfinished};
-use brigade_net::clock::wall_ms;
-use brigade_net::files;
+use brigade_host::backups::{Contents, Plan, Room, Source, Status, parse_time, remove_unfinished};
+use brigade_host::clock::wall_ms;
+use brigade_host::files;
 
 use super::machine::{Machine, RecoveryKey, find_keys};
 use crate::Options;

@@ -9,10 +9,10 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use serde::{Deserialize, Serialize};
 
-use brigade_net::input::read_text;
+use brigade_host::input::read_text;
+use brigade_host::{files, secret};
 use brigade_net::tls::renewal::Existing;
 use brigade_net::tls::{CA, CA_KEY};
-use brigade_net::{files, secret};
 
 use crate::Options;
 use crate::declared::DECLARED;

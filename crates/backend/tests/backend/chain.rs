@@ -1,7 +1,7 @@
 //! Helpers for tests with several kitchens: towns, registrations, and short forms of the API's responses.
 
 use brigade_api::rfc3339;
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 

@@ -107,7 +107,7 @@ both! {
 
     async fn wrong_kitchen_clock_does_not_affect_exchange(site: Site) {
         let mut line = site.first.register("k1").await;
-        line.kitchen.wall = brigade_net::clock::wall_ms() - 3_600_000;
+        line.kitchen.wall = brigade_host::clock::wall_ms() - 3_600_000;
         line.kitchen.clock = 77;
         site.first.place("o1").await;
         let answer = line.turn(0).await;

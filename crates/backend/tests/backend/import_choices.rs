@@ -2,7 +2,7 @@
 
 use brigade_api::rfc3339;
 use brigade_backend::import::{Intent, Platform, import_order};
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use serde_json::{Value, json};
 
 use super::imports::{import_with, place_with, read_file};

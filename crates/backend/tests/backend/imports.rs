@@ -2,7 +2,7 @@
 
 use brigade_backend::import::{Import, ImportError, Intent, Mapping, export_status, import_order};
 use brigade_backend::orders::order::State;
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use reqwest::Method;
 use serde_json::{Value, json};
 

@@ -1,7 +1,7 @@
 //! Tests scheduled orders, retries, early cancellations and item changes.
 
 use brigade_api::rfc3339;
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use brigade_protocol::exchange::{Booking, ItemReport, News, Progress};
 use futures::future::join_all;
 use reqwest::Method;

@@ -60,7 +60,7 @@ async fn stalled_task_fails_readiness_and_later_liveness() {
     let backend = Backend::open_with_clocks(
         options,
         std::sync::Arc::new(move || read.load(Ordering::Relaxed)),
-        std::sync::Arc::new(brigade_net::clock::wall_ms),
+        std::sync::Arc::new(brigade_host::clock::wall_ms),
         stop.clone(),
     )
     .await

@@ -1,6 +1,6 @@
 //! Tests that every path keeps an order within its kitchen's reach and hours, and that a pickup never moves.
 
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use brigade_protocol::exchange::Progress;
 use brigade_types::hours::{DAY_MS, Exception, Hours, Period};
 use serde_json::{Value, json};

@@ -18,7 +18,7 @@ async fn send_signed(api: &Instance, path: &str, header: &str, secret: &str, pay
     let body = format!("{payload:#}\n");
     let signature = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret.as_bytes()), body.as_bytes());
     let request =
-        plain().post(format!("{}/v1/{path}", api.url)).header(header, brigade_net::secret::hex(signature.as_ref()));
+        plain().post(format!("{}/v1/{path}", api.url)).header(header, brigade_host::secret::hex(signature.as_ref()));
     request.header("content-type", "application/json").body(body).send().await.unwrap().status().as_u16()
 }
 

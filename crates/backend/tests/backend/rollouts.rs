@@ -1,6 +1,6 @@
 //! Tests the checks of recipes and settings, each kitchen's prices, and a change's way from a group to all kitchens and back.
 
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use brigade_protocol::exchange::Configuration;
 use serde_json::{Value, from_value, json};
 

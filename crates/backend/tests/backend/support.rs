@@ -124,7 +124,7 @@ impl Site {
 
 /// Returns the monotonic time and the wall-clock time.
 fn read_clocks() -> [u64; 2] {
-    [brigade_net::clock::boottime_ms(), brigade_net::clock::wall_ms()]
+    [brigade_host::clock::boottime_ms(), brigade_host::clock::wall_ms()]
 }
 
 impl Instance {

@@ -2,7 +2,7 @@
 
 use brigade_backend::Options;
 use brigade_backend::store::{Store, expire_deliveries};
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use brigade_protocol::exchange::{News, Progress};
 use brigade_testkit::receiver;
 use brigade_web::webhook::Queue;

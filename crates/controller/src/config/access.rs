@@ -108,7 +108,7 @@ fn is_public_name(name: &str) -> bool {
 
 /// Reads a token from a file and returns its hash.
 fn read(path: &Path) -> Result<TokenHash, String> {
-    let text = brigade_net::input::read_secret(path);
+    let text = brigade_host::input::read_secret(path);
     let text = text.map_err(|error| format!("access.admin_token_file {} can't be read: {error}", path.display()))?;
     if text.len() < TOKEN_LENGTH_MIN || !text.bytes().all(|byte| byte.is_ascii_graphic()) {
         return Err(format!(

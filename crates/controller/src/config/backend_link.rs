@@ -93,8 +93,8 @@ impl BackendConfig {
 
     pub(crate) fn read_token(&self) -> Result<String, String> {
         match (&self.token, &self.token_file) {
-            (Some(token), None) => Ok(brigade_net::input::trim_secret(token).to_owned()),
-            (None, Some(path)) => brigade_net::input::read_secret(path)
+            (Some(token), None) => Ok(brigade_host::input::trim_secret(token).to_owned()),
+            (None, Some(path)) => brigade_host::input::read_secret(path)
                 .map_err(|error| format!("backend.token_file {} can't be read: {error}", path.display())),
             (Some(_), Some(_)) => Err("backend: use token or token_file, not both".to_owned()),
             (None, None) if self.mode == Mode::Pull => {

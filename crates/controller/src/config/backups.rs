@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use brigade_net::backup_copies::Copies;
+use brigade_host::backup_copies::Copies;
 
 /// Options for scheduled backups.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

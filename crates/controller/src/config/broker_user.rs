@@ -58,7 +58,7 @@ Ok(_) => None,
     fn read_password(&self) -> Result<String, String> {
         match (&self.password, &self.password_file) {
             (Some(password), None) => Ok(password.clone()),
-            (None, Some(path)) => brigade_net::input::read_secret(path)
+            (None, Some(path)) => brigade_host::input::read_secret(path)
                 .map_err(|error| format!("broker_user.password_file {} can't be read: {error}", path.display())),
             (Some(_), Some(_)) => Err("broker_user: use password or password_file, not both".to_owned()),
             (None, None) => Err("broker_user: password or password_file is missing".to_owned()),

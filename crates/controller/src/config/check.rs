@@ -152,7 +152,7 @@ fn values(config: &Config, faults: &mut Vec<Error>) {
     menu(config, faults);
     let backups = config.backup.as_ref().map(|backup| ("backup.dir", &backup.dir));
     for (key, dir) in [("data_dir", &config.data_dir)].into_iter().chain(backups) {
-        faults.extend(brigade_net::input::find_tilde(key, dir).map(Error::Value));
+        faults.extend(brigade_host::input::find_tilde(key, dir).map(Error::Value));
     }
     faults.extend(config.tls.as_ref().and_then(|tls| tls.load().err()));
     faults.extend(config.traces.as_ref().and_then(|traces| traces.fault()).map(Error::Value));

@@ -1,6 +1,6 @@
-//! Declares each key of a node's configuration. See `brigade_net::config_keys`.
+//! Declares each key of a node's configuration. See `brigade_host::config_keys`.
 
-use brigade_net::config_keys::Key;
+use brigade_host::config_keys::Key;
 
 /// `init` and `join` write the local keys themselves, with the certificates and the secrets that those name.
 pub const DECLARED: &[Key] = &[

@@ -4,10 +4,10 @@ use std::sync::LazyLock;
 
 use serde_json::{Value, json};
 
+use brigade_host::config_keys::{Key, Scope};
+use brigade_host::{input, secret};
 use brigade_kitchen::enrolment::NodeSettings;
 use brigade_kitchen::{Kitchen, Rules};
-use brigade_net::config_keys::{Key, Scope};
-use brigade_net::{input, secret};
 use brigade_web::calendar::parse_day_start;
 
 use super::declared::{DECLARED, find_key};

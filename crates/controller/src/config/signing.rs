@@ -9,7 +9,7 @@ impl Config {
     pub fn read_signing_key(&self) -> Result<Option<SigningKey>, Error> {
         let Some(path) = &self.signing_key_file else { return Ok(None) };
         let fail = |why: String| Error::Value(format!("signing_key_file {} {why}", path.display()));
-        let text = brigade_net::input::read_text(path).map_err(|error| fail(format!("can't be read: {error}")))?;
+        let text = brigade_host::input::read_text(path).map_err(|error| fail(format!("can't be read: {error}")))?;
         text.parse().map(Some).map_err(|error| fail(format!("is invalid: {error}")))
     }
 

@@ -12,11 +12,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tracing::error;
 
+use brigade_host::config_keys::Scope;
 use brigade_kitchen::devices::ceiling::BAKE_MS_MAX;
 use brigade_kitchen::enrolment::{BACKEND, BackendLink, NodeSettings, OPEN, UNSET, find_unit};
 use brigade_kitchen::recipe::SPAN_MS_MAX;
 use brigade_kitchen::{Kitchen, Millis};
-use brigade_net::config_keys::Scope;
 use brigade_web::webhook;
 
 use super::declared::DECLARED;

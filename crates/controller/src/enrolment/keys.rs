@@ -8,9 +8,9 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 
+use brigade_host::secret;
 use brigade_kitchen::NodeId;
 use brigade_net::discovery::Group;
-use brigade_net::secret;
 use brigade_net::tls::authority::{Authority, CERTIFICATE_DAYS};
 use brigade_net::tls::{CA, CA_KEY, NODE, NODE_KEY, PEER, PEER_KEY, PEERS_CA, PEERS_CA_KEY};
 

@@ -7,9 +7,9 @@ use std::time::Duration;
 use tokio::time::sleep;
 use tracing::warn;
 
+use brigade_host::files;
 use brigade_kitchen::{Kitchen, NodeId, Standing};
 use brigade_mqtt::broker::{Access, password};
-use brigade_net::files;
 use brigade_replica::RaftNode;
 
 use crate::config::BrokerUser;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tracing::warn;
 
-use brigade_net::files;
+use brigade_host::files;
 use brigade_replica::RaftNode;
 
 use super::keys;

@@ -16,8 +16,8 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+use brigade_host::files;
 use brigade_kitchen::{Kitchen, Life, Standing};
-use brigade_net::files;
 use brigade_net::tls::bundle::{join_bundles, list_foreign};
 use brigade_net::tls::{CA, CA_KEY, ClusterSecret, NODE, PEER, PEERS_CA, PEERS_CA_KEY, PEERS_CRL};
 use brigade_replica::RaftNode;
@@ -191,5 +191,5 @@ fn read_step(dir: &Path) -> Option<Step> {
 }
 
 fn read(dir: &Path, name: &str) -> String {
-    brigade_net::input::read_text(dir.join(name)).unwrap_or_default()
+    brigade_host::input::read_text(dir.join(name)).unwrap_or_default()
 }

@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 use tokio::time::sleep;
 use tracing::{info, warn};
 
+use brigade_host::files;
 use brigade_kitchen::enrolment::Timers;
-use brigade_net::files;
 use brigade_replica::RaftNode;
 
 use crate::config::{Config, RaftConfig};

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use brigade_api::kitchen::status::BackendProblem;
+use brigade_host::clock::boottime_ms;
 use brigade_kitchen::{LongWait, Millis, NodeId, Rules};
-use brigade_net::clock::boottime_ms;
 use brigade_replica::{Diagnosis, RaftNode, Sideline, Stall};
 
 use super::defects::{Link, Member, list_defects};

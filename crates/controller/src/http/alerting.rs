@@ -8,9 +8,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use brigade_host::clock::boottime_ms;
+use brigade_host::files;
 use brigade_kitchen::webhooks::{AlertLog, WebhookRow};
-use brigade_net::clock::boottime_ms;
-use brigade_net::files;
 use brigade_web::webhook::alerts::{ALERTS, Alert, Attempt, HEARTBEAT, Outbox, UPKEEP, convert_pause};
 use brigade_web::webhook::{ProblemList, dispatch};
 
@@ -32,7 +32,7 @@ pub(super) async fn follow(api: Api, upkeep: Arc<Upkeep>) {
     let mut alerting = Alerting::new(api.clone(), outbox);
     let checking = async {
         loop {
-            brigade_net::task::pause(CHECK_INTERVAL).await;
+            brigade_host::task::pause(CHECK_INTERVAL).await;
             alerting.check().await;
         }
     };

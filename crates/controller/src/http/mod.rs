@@ -25,7 +25,7 @@ use axum::Router;
 use axum::middleware::from_fn_with_state;
 use tokio::sync::watch;
 
-use brigade_net::task::Task;
+use brigade_host::task::Task;
 
 use crate::config::Config;
 use crate::leader;

@@ -36,8 +36,8 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
+use brigade_host::task::keep_turning;
 use brigade_kitchen::{Millis, NodeId, Recipe, Settings};
-use brigade_net::task::keep_turning;
 use brigade_net::tls::Dialer;
 use brigade_protocol as protocol;
 use brigade_replica::{RaftNode, Sideline, TransferError};

@@ -9,10 +9,10 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tracing::{debug, info, warn};
 
+use brigade_host::clock::boottime_ms;
+use brigade_host::task;
 use brigade_kitchen::{Command, Device, DeviceId, DeviceKind, Life, Millis, NodeId, Reply};
 use brigade_mqtt::{Publication, Qos};
-use brigade_net::clock::boottime_ms;
-use brigade_net::task;
 use brigade_protocol::{AllCmd, Cmd, Heartbeat, Leader, Leaf, Lease, Payload, Receipt, Topic, encode};
 use brigade_web::access::{Bucket, Limiter};
 

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use brigade_host::clock::boottime_ms;
 use brigade_kitchen::{DeviceId, Epoch, LongWait, NodeId, Rules};
-use brigade_net::clock::boottime_ms;
 use brigade_protocol::recall::Recall;
 
 use crate::headline::{Control, Evidence};

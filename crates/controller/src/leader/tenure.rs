@@ -16,9 +16,9 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
+use brigade_host::clock::boottime_ms;
+use brigade_host::task::{Task, expect_wait, with_clone};
 use brigade_kitchen::{Command, Epoch, NodeId, Reply};
-use brigade_net::clock::boottime_ms;
-use brigade_net::task::{Task, expect_wait, with_clone};
 use brigade_protocol::LeaderState;
 use brigade_replica::{ProposeError, RaftNode};
 

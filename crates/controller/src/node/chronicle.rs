@@ -9,8 +9,8 @@ use tokio::sync::watch;
 
 use crate::leader::Status;
 use brigade_history::{Fact, ReplicaEvent, ReplicaFact, Writer};
+use brigade_host::clock::boottime_ms;
 use brigade_kitchen::NodeId;
-use brigade_net::clock::boottime_ms;
 use brigade_replica::{Digest, Observer};
 
 /// Writes a controller's actions to a history file.

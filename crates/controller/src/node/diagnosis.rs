@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use futures::future::join_all;
 
+use brigade_host::task;
 use brigade_kitchen::NodeId;
 use brigade_net::probe::probe_api;
-use brigade_net::task;
 use brigade_net::tls::Dialer;
 use brigade_replica::{Peer, RaftNode, Sideline};
 

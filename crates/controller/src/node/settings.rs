@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tracing::warn;
 
-use brigade_net::task::pause;
+use brigade_host::task::pause;
 use brigade_replica::RaftNode;
 use brigade_web::webhook::Sender;
 

@@ -6,8 +6,8 @@ use std::time::Duration;
 use tokio::task::{JoinHandle, JoinSet};
 use tokio_util::sync::CancellationToken;
 
+use brigade_host::task::{self, Task};
 use brigade_mqtt::broker::Broker;
-use brigade_net::task::{self, Task};
 use brigade_replica::RaftNode;
 
 /// Shutdown timeout for services.

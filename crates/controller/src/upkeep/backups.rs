@@ -1,4 +1,4 @@
-//! Gives `brigade_net::backups` the data of a replica. Every node with `[backup]` in its configuration takes its own backups.
+//! Gives `brigade_host::backups` the data of a replica. Every node with `[backup]` in its configuration takes its own backups.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -8,8 +8,8 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use serde_json::json;
 use tokio::sync::watch;
 
+use brigade_host::backups::{Contents, Plan, Room, Source, Status};
 use brigade_kitchen::{Kitchen, Rules};
-use brigade_net::backups::{Contents, Plan, Room, Source, Status};
 use brigade_replica::RaftNode;
 use brigade_replica::backup::{CopyFile, read_index, read_state, verify};
 

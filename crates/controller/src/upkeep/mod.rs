@@ -24,10 +24,10 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
+use brigade_host::backups::{Backup, Status as BackupStatus};
+use brigade_host::clock::{boottime_ms, wall_ms};
 use brigade_kitchen::enrolment::NodeSettings;
 use brigade_kitchen::{Kitchen, NodeId, Rules};
-use brigade_net::backups::{Backup, Status as BackupStatus};
-use brigade_net::clock::{boottime_ms, wall_ms};
 use brigade_net::tls::{Dialer, PeerHttp};
 use brigade_replica::{RaftNode, Sideline};
 use brigade_web::webhook::Sender;

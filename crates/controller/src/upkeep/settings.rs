@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use brigade_host::config_keys::{Key, Scope};
 use brigade_kitchen::enrolment::{EnrolmentChange, NodeSettings};
 use brigade_kitchen::{Command, Kitchen, NodeId};
-use brigade_net::config_keys::{Key, Scope};
 
 use super::comparison::{list_differences, plan_first_values};
 use super::{Member, Upkeep};

@@ -11,10 +11,10 @@ use crate::Failure;
 pub fn find(file: Option<&Path>, env: Option<String>) -> Result<Option<String>, Failure> {
     let unusable = |path: &Path, why: String| Failure::TokenFile { path: path.to_owned(), why };
     let (token, place) = match file {
-        Some(path) => (Some(brigade_net::input::read_text(path).map_err(|e| unusable(path, e.to_string()))?), path),
+        Some(path) => (Some(brigade_host::input::read_text(path).map_err(|e| unusable(path, e.to_string()))?), path),
         None => (env, Path::new("BRIGADE_TOKEN")),
     };
-    let Some(token) = token.map(|token| brigade_net::input::trim_secret(&token).to_owned()) else { return Ok(None) };
+    let Some(token) = token.map(|token| brigade_host::input::trim_secret(&token).to_owned()) else { return Ok(None) };
     match (token.is_empty(), file) {
         (false, _) if token.bytes().all(|b| b.is_ascii_graphic()) => Ok(Some(token)),
         (true, None) => Ok(None),

@@ -150,7 +150,7 @@ fn name_service(url: String, service: Option<String>, old: Option<&WebhookView>)
 fn read_headers(path: &Path) -> io::Result<Headers> {
     let mut headers = Headers::default();
     for (line, number) in
-        brigade_net::input::read_text(path)?.lines().zip(1..).filter(|(line, _)| !line.trim().is_empty())
+        brigade_host::input::read_text(path)?.lines().zip(1..).filter(|(line, _)| !line.trim().is_empty())
     {
         let refuse = |why| io::Error::new(io::ErrorKind::InvalidData, format!("line {number} {why}"));
         let (name, value) = line.split_once(':').ok_or_else(|| refuse("must have the form `Name: value`"))?;

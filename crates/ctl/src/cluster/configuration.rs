@@ -5,7 +5,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use brigade_api::kitchen::upkeep::{ConfigurationBody, ConfigurationView};
-use brigade_net::input;
+use brigade_host::input;
 
 use crate::confirm::Confirm;
 use crate::output::table::table;

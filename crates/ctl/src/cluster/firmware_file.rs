@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use serde_json::{Value, json};
 
 use brigade_api::kitchen::enrolment::InvitedView;
-use brigade_net::files;
+use brigade_host::files;
 use brigade_net::tls::Dialer;
 use brigade_net::tls::device_authority::DEVICE_CA_PATH;
 use brigade_web::invitation::Code;

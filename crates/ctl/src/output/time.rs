@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
 use brigade_api::parse_rfc3339;
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 
 /// Formats an RFC 3339 timestamp. Falls back to `text` for any other value.
 pub fn time<'a>(at: impl Into<Option<&'a String>>) -> String {

@@ -9,11 +9,11 @@ use brigade_controller::config::{
     AccessConfig, BackendConfig, Config, MenuConfig, NodeConfig, RaftConfig, SiteConfig, StorageConfig,
 };
 use brigade_controller::http::access;
+use brigade_host::files;
 use brigade_kitchen::devices::ceiling::BAKE_MS_MAX;
 use brigade_kitchen::recipe::built_in_menu;
 use brigade_kitchen::{Action, Settings};
 use brigade_line_file::{DeviceLine, Line};
-use brigade_net::files;
 use brigade_simulate::Floor;
 use brigade_simulate_cli::floor::read_floor;
 use brigade_web::telemetry;

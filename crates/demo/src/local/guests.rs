@@ -4,7 +4,7 @@
 use serde_json::{Value, json};
 
 use brigade_api::rfc3339;
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 
 const NAMES: [&str; 7] = ["Ada", "Bruno", "Chiara", "Deniz", "Emil", "Farah", "Gus"];
 /// Number of the order that is scheduled for later.

@@ -6,8 +6,8 @@ use anyhow::{Context, Result};
 use toml::{Table, Value};
 
 use brigade_controller::config::{BrokerUser, Config, EmbeddedAccess};
+use brigade_host::{files, secret};
 use brigade_line_file::{DeviceLine, Line};
-use brigade_net::{files, secret};
 use brigade_protocol::signature::SigningKey;
 use brigade_setup::{Passwords, broker_rules};
 

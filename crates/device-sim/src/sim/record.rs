@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use parking_lot::Mutex;
 
 use brigade_history::{DeviceFact, Fact, Writer};
-use brigade_net::clock;
+use brigade_host::clock;
 use brigade_protocol::Millis;
 
 /// Destination for recorded physical events ("facts"): either a file or, in tests, an in-memory buffer.

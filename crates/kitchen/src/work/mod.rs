@@ -5,7 +5,6 @@
 
 pub mod attempt;
 mod burning;
-mod cargo;
 mod danger;
 mod deadline;
 pub mod disputes;

@@ -4,10 +4,11 @@ use super::attempt::{Attempt, AttemptState};
 use super::outbox::{After, Instruction, Op, Params, Task};
 use crate::event::Event;
 use crate::ids::{DeviceId, InstructionId, Millis, PizzaId};
+use crate::menu::Details;
 use crate::orders::pizza::Place;
 use crate::report::{AttemptId, Job, TaskId};
 use crate::work::Purpose;
-use crate::{Action, Kitchen, devices, menu};
+use crate::{Action, Item, Kitchen, devices, menu};
 
 /// Parameters of an attempt that is about to be opened.
 pub(crate) struct Start {
@@ -49,7 +50,7 @@ pub(crate) fn open_attempt(kitchen: &mut Kitchen, pizza: PizzaId, start: Start) 
         attempt: id,
         action: start.job.action(),
         lane: start.touches[0].lane,
-        params: super::cargo::describe_cargo(kitchen, pizza, &start, params),
+        params: describe_cargo(kitchen, pizza, &start, params),
         start_within_ms: start.start_within_ms,
         max_ms: max_ms.unwrap_or(0),
         after: start.after,
@@ -109,4 +110,24 @@ pub(crate) fn instruct(kitchen: &mut Kitchen, device: &DeviceId, op: Op, ttl_ms:
     let created_at = kitchen.now();
     kitchen.outbox.insert(Instruction { id, device: device.clone(), boot, created_at, ttl_ms, op });
     id
+}
+
+/// Tells a robot what it carries, so that it can choose its grip and its speed.
+///
+/// Adds the recipe, the size and the recipe's parameters to a transfer. The guest's notes don't concern a transfer, and the kitchen no
+/// longer knows a pizza that it has discarded. A person sees the whole ticket instead.
+fn describe_cargo(kitchen: &Kitchen, id: PizzaId, start: &Start, params: Params) -> Params {
+    let is_transfer = matches!(start.job.action(), Action::Load | Action::Unload | Action::Shelve)
+        && kitchen.devices.get(&start.device).is_some_and(|device| device.facts.kind.is_robot());
+    let Some(pizza) = kitchen.pizzas.get(&id).filter(|_| is_transfer) else {
+        return params;
+    };
+    let item = Item { size: pizza.item().size, ..pizza.recipe.clone().into() };
+    let recipe_params = kitchen.recipes.get(&pizza.recipe).map(|recipe| recipe.params.clone()).unwrap_or_default();
+    let has_details = item.size.is_some() || !recipe_params.is_empty();
+    Params {
+        recipe: Some(pizza.recipe.to_string()),
+        details: has_details.then(|| Box::new(Details { item, order_note: String::new(), recipe_params })),
+        ..params
+    }
 }

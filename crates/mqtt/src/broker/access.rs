@@ -34,7 +34,7 @@ impl AccessFiles {
     /// Reads both files. The error contains the path, and the line number if a line is invalid.
     pub(super) fn read(access: &Access) -> Result<Self, String> {
         let text = |path: &Path| {
-            brigade_net::input::read_text(path).map_err(|error| format!("{} can't be read: {error}", path.display()))
+            brigade_host::input::read_text(path).map_err(|error| format!("{} can't be read: {error}", path.display()))
         };
         let wrong = |path: &Path, why: String| format!("{}, {why}", path.display());
         let hashes = hashes(&text(&access.password_file)?).map_err(|why| wrong(&access.password_file, why))?;

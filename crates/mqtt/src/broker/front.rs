@@ -37,7 +37,7 @@ pub(super) async fn serve(listener: TcpListener, acceptor: Option<Acceptor>, ins
     loop {
         let (stream, permit) = listener.accept().await;
         let serving = Box::pin(open_connection(stream, permit.slot(), acceptor.clone(), inside));
-        brigade_net::task::spawn_brief(async move {
+        brigade_host::task::spawn_brief(async move {
             if let Some(Err(error)) = permit.run(serving).await {
                 tracing::debug!(%error, "A connection to the embedded broker ended: {error}");
             }

@@ -25,7 +25,7 @@ use mqtt5::broker::config::{BrokerConfig, RateLimitConfig, StorageBackend, Stora
 use mqtt5::broker::{BrokerShutdownHandle, MqttBroker};
 use tokio::sync::Notify;
 
-use brigade_net::task::{self, Task};
+use brigade_host::task::{self, Task};
 use brigade_net::tls::{Acceptor, Identity};
 
 pub use access::Access;

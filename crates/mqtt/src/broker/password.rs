@@ -5,7 +5,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use sha2::Sha512;
 
-use brigade_net::secret;
+use brigade_host::secret;
 
 /// Maximum number of PBKDF2 rounds, far above typical values. Beyond this, checking one password would block the broker for about a
 /// second.

@@ -8,7 +8,7 @@ use std::path::Path;
 
 use super::Error;
 use super::interfaces::{Interface, pick_address};
-use crate::files;
+use brigade_host::files;
 
 /// Name of the file in a key directory.
 const FILE: &str = "last-address";

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use tokio::net::TcpStream;
 
-use crate::println;
 use crate::tls::Dialer;
 use crate::tls::validity::is_clock_plausible;
+use brigade_host::println;
 use brigade_types::text::escape_controls;
 
 pub use unit::check_unit;

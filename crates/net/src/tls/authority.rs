@@ -15,7 +15,7 @@ use rustls::pki_types::CertificateDer;
 use time::{Duration, OffsetDateTime};
 use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 
-use crate::files;
+use brigade_host::files;
 
 use super::Error;
 use super::constraints::permit_hosts;
@@ -52,8 +52,9 @@ impl Authority {
 
     /// Loads an existing CA.
     pub fn load(certificate: &Path, key: &Path) -> Result<Self, Error> {
-        let text =
-            |path: &Path| crate::input::read_text(path).map_err(|source| Error::File { path: path.to_owned(), source });
+        let text = |path: &Path| {
+            brigade_host::input::read_text(path).map_err(|source| Error::File { path: path.to_owned(), source })
+        };
         let form =
             |path: &Path, what, why: rcgen::Error| Error::Form { path: path.to_owned(), what, why: why.to_string() };
         let pair = KeyPair::from_pem(&text(key)?).map_err(|why| form(key, "private key", why))?;

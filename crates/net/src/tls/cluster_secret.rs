@@ -42,7 +42,7 @@ impl ClusterSecret {
 
     pub fn load(path: &Path, is_optional: bool) -> Result<Self, Error> {
         // A secret that is not one line of ASCII, such as random bytes, is used as it is.
-        let line = crate::input::read_secret(path).ok().filter(|line| line.is_ascii());
+        let line = brigade_host::input::read_secret(path).ok().filter(|line| line.is_ascii());
         let text = line.map_or_else(|| read_bytes(path), |line| Ok(line.into_bytes()))?;
         if text.trim_ascii().len() < SECRET_BYTES_MIN {
             return Err(Error::WeakSecret { path: path.to_owned() });

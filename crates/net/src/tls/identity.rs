@@ -109,7 +109,7 @@ pub async fn follow(identities: Vec<Arc<Identity>>, stop: CancellationToken) {
 /// Runs `follow` in the background.
 pub fn spawn_renewal(identities: Vec<Arc<Identity>>, stop: &CancellationToken) {
     let stop = stop.clone();
-    crate::task::Task::restartable("certificates", move || follow(identities.clone(), stop.clone())).spawn();
+    brigade_host::task::Task::restartable("certificates", move || follow(identities.clone(), stop.clone())).spawn();
 }
 
 fn check(identity: &Identity) {

@@ -136,7 +136,7 @@ fn read(path: &Path) -> Result<Vec<u8>, Error> {
 }
 
 fn read_bytes(path: &Path) -> Result<Vec<u8>, Error> {
-    crate::input::read_bytes(path, crate::input::TEXT_BYTES_MAX)
+    brigade_host::input::read_bytes(path, brigade_host::input::TEXT_BYTES_MAX)
         .map_err(|source| Error::File { path: path.to_owned(), source })
 }
 

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsStream;
 
-use crate::clock::boottime_ms;
+use brigade_host::clock::boottime_ms;
 
 use super::authority::Summary;
 use super::{ClusterSecret, Revocations, Stream};

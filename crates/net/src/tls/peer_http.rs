@@ -72,7 +72,7 @@ impl PeerHttp {
             return;
         }
         let http = self.clone();
-        crate::task::spawn_brief(async move {
+        brigade_host::task::spawn_brief(async move {
             // The response does not matter, but the connection is reused only once it has been read.
             let _ =
                 timeout(HANDSHAKES_TIMEOUT + CONNECT_TIMEOUT, async { http.get(&url).await.ok()?.bytes().await.ok() })

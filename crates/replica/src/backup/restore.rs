@@ -15,10 +15,10 @@ use std::path::Path;
 use openraft::Membership;
 use rocksdb::WriteBatch;
 
+use brigade_host::clock::wall_ms;
+use brigade_host::files::{create_private_directory, sync_directory};
 use brigade_kitchen::state::invariants;
 use brigade_kitchen::{Kitchen, Token};
-use brigade_net::clock::wall_ms;
-use brigade_net::files::{create_private_directory, sync_directory};
 
 use super::super::fatal::Fatal;
 use super::super::options::Options;

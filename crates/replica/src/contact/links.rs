@@ -9,8 +9,9 @@ use std::time::Duration;
 use futures::future::join_all;
 use tokio::time::Instant;
 
+use brigade_host::task;
 use brigade_kitchen::NodeId;
-use brigade_net::{probe, task};
+use brigade_net::probe;
 
 use super::Greeting;
 use crate::membership::quorum::response_limit;

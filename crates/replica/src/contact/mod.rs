@@ -24,9 +24,9 @@ use futures::future::join_all;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
+use brigade_host::clock::{boottime_ms, wall_ms};
+use brigade_host::task::{self, Task};
 use brigade_kitchen::NodeId;
-use brigade_net::clock::{boottime_ms, wall_ms};
-use brigade_net::task::{self, Task};
 
 use super::membership::quorum::response_limit;
 use super::node::{Inner, RaftNode};

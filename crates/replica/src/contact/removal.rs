@@ -6,8 +6,8 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
+use brigade_host::files;
 use brigade_kitchen::NodeId;
-use brigade_net::files;
 
 use crate::node::RaftNode;
 

@@ -7,8 +7,8 @@ use std::path::Path;
 
 use rocksdb::checkpoint::Checkpoint;
 
+use brigade_host::files;
 use brigade_kitchen::{NodeId, Rules};
-use brigade_net::files;
 
 use crate::fatal::Fatal;
 use crate::storage::identity;

@@ -21,8 +21,8 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use parking_lot::Mutex;
 
+use brigade_host::task::Task;
 use brigade_kitchen::{Kitchen, Rules};
-use brigade_net::task::Task;
 
 use crate::error::Error;
 use crate::node::{Inner, RaftNode};

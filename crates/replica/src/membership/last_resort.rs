@@ -14,8 +14,8 @@ use std::time::{Duration, Instant};
 use openraft::Instant as _;
 use tokio::sync::watch;
 
+use brigade_host::task::{Task, spawn_brief};
 use brigade_kitchen::NodeId;
-use brigade_net::task::{Task, spawn_brief};
 
 use super::quorum;
 use super::sideline::Sideline;

@@ -55,7 +55,7 @@ impl RaftNode {
     /// Waits until another node is the leader, and returns its ID. Returns None if this takes longer than `3 * election_max_ms`.
     async fn wait_for_other_leader(&self) -> Result<Option<NodeId>, TransferError> {
         let patience = 3 * self.measure_election_timeout();
-        brigade_net::task::expect_wait(patience);
+        brigade_host::task::expect_wait(patience);
         let limit = Instant::now() + patience;
         let mut metrics = self.raft().metrics();
         loop {

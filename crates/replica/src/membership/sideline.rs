@@ -14,8 +14,8 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
+use brigade_host::files::sync_directory;
 use brigade_kitchen::NodeId;
-use brigade_net::files::sync_directory;
 
 /// Name of the marker file in the data directory. The node is in maintenance while this file exists.
 const FILE: &str = "maintenance";

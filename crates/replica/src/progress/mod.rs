@@ -14,8 +14,8 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
+use brigade_host::task;
 use brigade_kitchen::NodeId;
-use brigade_net::task;
 
 use crate::node::RaftNode;
 

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use brigade_host::task::{self, Task};
 use brigade_kitchen::NodeId;
-use brigade_net::task::{self, Task};
 
 use super::Stage;
 use crate::membership::quorum::{responding_members, response_limit};

@@ -12,8 +12,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 
+use brigade_host::files::sync_directory;
 use brigade_kitchen::Rules;
-use brigade_net::files::sync_directory;
 
 use super::SnapshotFile;
 use super::file::{self, SnapshotReader};

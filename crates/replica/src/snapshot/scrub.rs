@@ -10,7 +10,7 @@ use std::time::Instant;
 use crate::node::{Inner, RaftNode};
 
 pub(crate) fn watch(inner: &Arc<Inner>) {
-    brigade_net::task::spawn_brief(scrub(Arc::downgrade(inner)));
+    brigade_host::task::spawn_brief(scrub(Arc::downgrade(inner)));
 }
 
 async fn scrub(inner: Weak<Inner>) {

@@ -13,8 +13,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use serde::{Deserialize, Serialize};
 
+use brigade_host::files;
 use brigade_kitchen::NodeId;
-use brigade_net::files;
 
 use crate::types::Vote;
 

@@ -16,7 +16,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use brigade_net::files;
+use brigade_host::files;
 
 /// RocksDB writes its logs in blocks of this size. No record crosses the end of a block.
 const BLOCK: usize = 32 * 1_024;

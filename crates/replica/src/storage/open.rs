@@ -7,9 +7,9 @@ use std::path::Path;
 use std::sync::Arc;
 use std::thread::JoinHandle;
 
+use brigade_host::files::sync_directory;
 use brigade_kitchen::Rules;
 use brigade_kitchen::state::rows;
-use brigade_net::files::sync_directory;
 
 use super::identity::{DatabaseContent, Identity, IdentityFile, VoteSeen};
 use super::log_store::{LogStore, last_log_id};

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
-use brigade_net::task::{self, Task};
+use brigade_host::task::{self, Task};
 
 use crate::node::{Inner, RaftNode};
 

@@ -129,7 +129,7 @@ impl Store {
 
     /// Writes a batch to memory and to the operating system's cache. The batch survives a process crash, but not a power failure.
     pub(crate) fn write(&self, batch: WriteBatch) -> io::Result<()> {
-        brigade_net::task::strike("write");
+        brigade_host::task::strike("write");
         self.failing("write", self.db.write(batch))
     }
 

@@ -21,8 +21,8 @@ use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, timeout};
 
+use brigade_host::task::Task;
 use brigade_kitchen::NodeId;
-use brigade_net::task::Task;
 
 use super::network::PeerExit;
 use crate::node::{Inner, RaftNode};

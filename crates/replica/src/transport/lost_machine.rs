@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until};
 
+use brigade_host::task::Task;
 use brigade_net::presence::is_machine_gone;
-use brigade_net::task::Task;
 
 use crate::node::{Inner, RaftNode};
 use crate::stretch::stretch;

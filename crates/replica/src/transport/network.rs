@@ -351,7 +351,7 @@ impl PeerClient {
         body: Body,
         limit: Duration,
     ) -> Result<A, PeerRequestError> {
-        brigade_net::task::expect_wait(limit);
+        brigade_host::task::expect_wait(limit);
         tokio::time::timeout(limit, self.exchange(request, body)).await.unwrap_or_else(|_| {
             // The timeout has closed the request's connection.
             self.client.prepare_connection(format!("{}://{}/", self.scheme, self.find_address()));

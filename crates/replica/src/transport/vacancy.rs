@@ -7,7 +7,7 @@
 use openraft::errors::Fatal;
 use openraft::raft::{TransferLeaderError, TransferLeaderRequest, TransferLeaderResponse};
 
-use brigade_net::task::spawn_brief;
+use brigade_host::task::spawn_brief;
 
 use crate::node::RaftNode;
 use crate::types::{Types, Vote};

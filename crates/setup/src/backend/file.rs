@@ -17,7 +17,7 @@ use brigade_net::tls::{Dialer, Identity};
 pub(crate) fn read(path: Option<&Path>) -> Result<Options, Error> {
     let shown = path.unwrap_or(Path::new("the environment"));
     let unreadable = |why| Error::Value(format!("the configuration file {} can't be read: {why}", shown.display()));
-    let text = path.map(brigade_net::input::read_text).transpose().map_err(unreadable)?.unwrap_or_default();
+    let text = path.map(brigade_host::input::read_text).transpose().map_err(unreadable)?.unwrap_or_default();
     let file = document::parse_table(shown, &text)?;
     // Ignore variables such as BRIGADE_BACKEND__URL (two underscores), which belong to the controller's configuration.
     let environment = read_settings("BRIGADE_BACKEND_").filter(|key| !key.starts_with("_")).split("__");

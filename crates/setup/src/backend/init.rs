@@ -7,9 +7,9 @@ use anyhow::{Context, Result, bail};
 
 use brigade_backend::Options;
 use brigade_backend::recovery::machine::RecoveryKey;
+use brigade_host::exit::exit_code;
+use brigade_host::files;
 use brigade_net::discovery::Group;
-use brigade_net::exit::exit_code;
-use brigade_net::files;
 use brigade_net::tls::authority::Authority;
 use brigade_net::tls::{CA, CA_KEY, Dialer, NODE, NODE_KEY};
 use brigade_web::access::token;

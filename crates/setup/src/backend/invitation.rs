@@ -34,6 +34,6 @@ pub(crate) fn route_authority(options: &Options) -> Result<Router> {
 
 fn read_authority(options: &Options) -> Result<Option<String>> {
     let read =
-        |path: PathBuf| brigade_net::input::read_text(&path).with_context(|| format!("can't read {}", path.display()));
+        |path: PathBuf| brigade_host::input::read_text(&path).with_context(|| format!("can't read {}", path.display()));
     options.tls_authority.as_ref().map(|dir| read(dir.join(CA))).transpose()
 }

@@ -22,7 +22,7 @@ use brigade_backend::store::{AuditEntry, Holder, Mode, Registration, Role};
 use brigade_backend::{Backend, NewToken, Options, check_new_id, contains_password};
 use brigade_ctl::Confirm;
 use brigade_ctl::access::tokens;
-use brigade_net::task::{self, Task};
+use brigade_host::task::{self, Task};
 use brigade_net::tls::{self, Acceptor, Dialer, Identity};
 use brigade_protocol as protocol;
 use brigade_web::access::token::LENGTH_MIN as TOKEN_LENGTH_MIN;
@@ -153,7 +153,7 @@ pub async fn run(args: Args) -> ExitCode {
         match args.options().and_then(|options| if args.check { file::check_files(options) } else { Ok(options) }) {
             Ok(options) => options,
             Err(error) => {
-                eprintln!("brigade: {}", brigade_net::exit::format_error(&error));
+                eprintln!("brigade: {}", brigade_host::exit::format_error(&error));
                 return ExitCode::from(INVALID_CONFIGURATION);
             }
         };
@@ -178,7 +178,7 @@ pub async fn run(args: Args) -> ExitCode {
         Some(Command::Restore { file, rehearse: true, key, .. }) => recovery::rehearse(&file, &key).await,
         Some(Command::Restore { file, confirm, .. }) => database::restore(&options, &file, &confirm).await,
     };
-    brigade_net::exit::exit_code(result)
+    brigade_host::exit::exit_code(result)
 }
 
 impl Args {
@@ -224,10 +224,10 @@ pub(super) async fn serve(options: Options, config: Option<&Path>) -> ExitCode {
     match (serve_until_stopped(options).await, config) {
         (Err(error), Some(config)) if error.is::<identity::Moved>() => crate::serving::restart("backend", config),
         (Err(error), _) if error.downcast_ref().is_some_and(brigade_backend::store::Error::is_schema_newer) => {
-            eprintln!("brigade: {}", brigade_net::exit::format_error(&error));
+            eprintln!("brigade: {}", brigade_host::exit::format_error(&error));
             ExitCode::from(INVALID_CONFIGURATION)
         }
-        (result, _) => brigade_net::exit::exit_code(result),
+        (result, _) => brigade_host::exit::exit_code(result),
     }
 }
 
@@ -331,7 +331,7 @@ async fn register(options: Options, kitchen: protocol::Id, token_file: Option<&P
 
 /// Reads an externally generated token. Rejects short tokens, because they could be guessed.
 fn read_token(path: &Path) -> Result<String> {
-    let token = brigade_net::input::read_secret(path).with_context(|| format!("--token-file {}", path.display()))?;
+    let token = brigade_host::input::read_secret(path).with_context(|| format!("--token-file {}", path.display()))?;
 
     anyhow::ensure!(
         token.len() >= TOKEN_LENGTH_MIN && token.chars().all(|c| c.is_ascii_graphic()),

@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep};
 use brigade_backend::recovery::backups;
 use brigade_backend::recovery::machine::{Machine, RecoveryKey, find_keys, list_files};
 use brigade_backend::{Options, store};
-use brigade_net::backups::Status;
+use brigade_host::backups::Status;
 use brigade_net::tls::pinning::format_fingerprint;
 
 use crate::backend::restore::rehearse_restore;
@@ -45,7 +45,7 @@ impl KeyArgs {
     fn read(&self) -> Result<RecoveryKey> {
         let text = match &self.recovery_key_file {
             Some(path) => {
-                brigade_net::input::read_text(path).with_context(|| format!("can't read {}", path.display()))?
+                brigade_host::input::read_text(path).with_context(|| format!("can't read {}", path.display()))?
             }
             None => {
                 if std::io::stdin().is_terminal() {

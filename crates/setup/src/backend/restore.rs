@@ -7,9 +7,9 @@ use anyhow::{Context, Result, ensure};
 
 use brigade_backend::recovery::machine::{Machine, RecoveryKey, list_files};
 use brigade_backend::{Options, store};
+use brigade_host::files;
+use brigade_host::input::read_text;
 use brigade_net::address::parse_movable;
-use brigade_net::files;
-use brigade_net::input::read_text;
 use brigade_net::tls::authority::{Authority, write_secret};
 use brigade_net::tls::{CA, CA_KEY, NODE, NODE_KEY};
 

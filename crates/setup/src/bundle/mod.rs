@@ -150,7 +150,7 @@ async fn ask(client: &Client, url: &str) -> Replica {
 }
 
 fn configuration(path: &Path, number: usize) -> Result<File, Failure> {
-    let text = brigade_net::input::read_text(path).map_err(|why| Failure::File { path: path.to_owned(), why })?;
+    let text = brigade_host::input::read_text(path).map_err(|why| Failure::File { path: path.to_owned(), why })?;
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let text = blank::configuration(&text)
         .unwrap_or_else(|why| format!("# Left out: secrets can only be removed from valid TOML. {why}\n"));

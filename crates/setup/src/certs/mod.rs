@@ -104,7 +104,7 @@ impl Issue {
     fn create_cluster_secret(&self) -> Result<()> {
         let path = self.out.join("cluster-secret");
         if !path.exists() {
-            write_secret(&path, &brigade_net::secret::draw(""))?;
+            write_secret(&path, &brigade_host::secret::draw(""))?;
         }
         println!("Copy {} to each node, outside tls.dir, and set tls.cluster_secret_file to its path", path.display());
         Ok(())

@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 
 use brigade_ctl::Confirm;
+use brigade_host::secret;
 use brigade_kitchen::NodeId;
-use brigade_net::secret;
 use brigade_net::tls::authority::{Authority, Summary, write};
 use brigade_net::tls::{PEER, PEER_KEY, PEERS_CA, PEERS_CRL, Revocations};
 

@@ -7,9 +7,9 @@ use brigade_backend::Options;
 use brigade_backend::recovery::backups;
 use brigade_backend::recovery::machine::{RecoveryKey, find_keys};
 use brigade_controller::config::Config;
-use brigade_net::backup_copies::Copies;
-use brigade_net::backups::{Status, mounts};
-use brigade_net::clock::wall_ms;
+use brigade_host::backup_copies::Copies;
+use brigade_host::backups::{Status, mounts};
+use brigade_host::clock::wall_ms;
 use brigade_replica::{backup, is_conversion_copy};
 
 use super::Finding;

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use brigade_net::input::read_text;
+use brigade_host::input::read_text;
 use brigade_net::tls::constraints::is_outside_constraints;
 use brigade_net::tls::{CA, NODE};
 

@@ -19,7 +19,7 @@ pub(crate) fn check_keys(dir: &Path) -> Vec<Finding> {
     let mut findings: Vec<Finding> = authorities.filter_map(|files| check_authority(dir, files)).collect();
     findings.extend(check_dates(dir));
     findings.extend(super::constraints::check_constraints(dir));
-    let authority = brigade_net::input::read_text(dir.join(CA)).ok();
+    let authority = brigade_host::input::read_text(dir.join(CA)).ok();
     let authority = authority.filter(|pem| brigade_net::tls::Dialer::trusting_pem(pem).is_ok());
     findings.extend(
         authority.map(|pem| Finding::ok("certificates", format!("CA fingerprint {}", format_fingerprint(&pem)))),

@@ -6,7 +6,7 @@ use rustix::fs::{Access, access, statvfs};
 
 use brigade_controller::config::Config;
 use brigade_controller::enrolment::timers::{choose_timers, measure_sync_ms};
-use brigade_net::files;
+use brigade_host::files;
 use brigade_net::tls::{CA_KEY, NODE_KEY, PEER_KEY, PEERS_CA_KEY};
 
 use super::Finding;

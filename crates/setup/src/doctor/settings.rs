@@ -7,7 +7,7 @@ use brigade_api::kitchen::upkeep::NodeUpkeepView;
 use brigade_controller::config::Config;
 use brigade_controller::config::declared::find_key;
 use brigade_controller::config::shared::mask_secret_files;
-use brigade_net::config_keys::Scope;
+use brigade_host::config_keys::Scope;
 
 use super::Finding;
 
@@ -43,7 +43,7 @@ fn describe_difference(key: &str, nodes: &[&NodeUpkeepView]) -> Finding {
     let describe = |node: &&NodeUpkeepView| match node.settings.get(key) {
         None => format!("node {} does not set it", node.node),
         Some(value) if find_key(key).is_some_and(|key| key.is_file) => {
-            format!("node {} has a file with the hash {:.8}", node.node, brigade_net::secret::digest(value))
+            format!("node {} has a file with the hash {:.8}", node.node, brigade_host::secret::digest(value))
         }
         Some(value) => format!("node {} has {value}", node.node),
     };

@@ -6,8 +6,8 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use brigade_controller::config::Config;
+use brigade_host::files;
 use brigade_line_file::Line;
-use brigade_net::files;
 use brigade_net::tls::CA;
 use brigade_protocol::Id;
 use brigade_protocol::signature::PublicKey;

@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 use brigade_controller::config::{BrokerUser, Config};
 use brigade_ctl::output::table::pairs;
 use brigade_ctl::{Failure, Out, Session, text};
-use brigade_net::{files, secret};
+use brigade_host::{files, secret};
 use brigade_protocol::{DeviceId, Id, Lane};
 
 use passwords::Passwords;
@@ -196,7 +196,7 @@ fn authority(session: &Session, config: &Config) -> Result<Option<String>, Failu
         let why = "the brokers use TLS, so the device needs their CA certificate: add --ca certs/ca.pem";
         return Err(Failure::Enrol(why.to_owned()));
     };
-    brigade_net::input::read_text(path).map(Some).map_err(at(path))
+    brigade_host::input::read_text(path).map(Some).map_err(at(path))
 }
 
 /// Refuses to enrol a new device if the kitchen does not sign its messages, unless `allow_unsigned_devices` is set.
@@ -216,7 +216,7 @@ fn require_signing(enrol: &Enrol, config: &Config, passwords: &Passwords) -> Res
 fn write_rules(enrol: &Enrol, config: &Config) -> Result<Written, Failure> {
     let path = enrol.dir.join(RULES);
     let written = write_once(&path, &rules::rules(config))?;
-    let present = brigade_net::input::read_text(&path).map_err(at(&path))?;
+    let present = brigade_host::input::read_text(&path).map_err(at(&path))?;
     let missing = rules::missing_node_rules(config, &present);
     if !enrol.controller || missing.is_empty() {
         return Ok(written);
@@ -257,7 +257,7 @@ impl Written {
 }
 
 fn write_once(path: &Path, text: &str) -> Result<Written, Failure> {
-    match brigade_net::input::read_text(path) {
+    match brigade_host::input::read_text(path) {
         Ok(present) if present == text => Ok(Written::Same),
         Ok(_) => Ok(Written::Differs),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {

@@ -4,7 +4,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use brigade_controller::config::{BrokerUser, Config};
-use brigade_net::{files, secret};
+use brigade_host::{files, secret};
 use brigade_protocol::signature::{PublicKey, SigningKey};
 
 use super::passwords::Passwords;
@@ -67,7 +67,7 @@ pub(crate) fn read_public_keys(dir: &Path) -> Result<Vec<PublicKey>, Failure> {
 }
 
 fn read_secret(path: &Path) -> Result<Option<String>, Failure> {
-    match brigade_net::input::read_text(path) {
+    match brigade_host::input::read_text(path) {
         Ok(text) => Ok(Some(text.trim().to_owned())),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
         Err(error) => Err(at(path)(error)),

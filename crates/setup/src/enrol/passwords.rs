@@ -4,8 +4,8 @@
 use std::io;
 use std::path::Path;
 
+use brigade_host::files;
 use brigade_mqtt::broker::password::{hash, is_hash_of};
-use brigade_net::files;
 
 /// Number of hash iterations, the same as in `mosquitto_passwd`. This is enough because the passwords are 256-bit keys. A higher count
 /// would delay messages, because mosquitto is single-threaded and blocks while it checks a password.
@@ -20,7 +20,7 @@ pub struct Passwords {
 impl Passwords {
     /// Reads a password file. A missing file is treated as empty.
     pub fn read(path: &Path) -> io::Result<Self> {
-        let text = match brigade_net::input::read_text(path) {
+        let text = match brigade_host::input::read_text(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
             text => text?,
         };

@@ -37,7 +37,7 @@ pub(crate) async fn run(port: u16, args: Args, scenario: Scenario) -> Result<()>
     let router = router(Planner::new(args, scenario)?);
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await;
     let listener = listener.with_context(|| format!("can't listen on port {port} (--serve 0 picks a free port)"))?;
-    let stop = brigade_net::shutdown::on_signals()?;
+    let stop = brigade_host::shutdown::on_signals()?;
     println!("Open http://{}/ in a browser. Press Ctrl-C to stop.", listener.local_addr()?);
     let limits = Limits { connections_max: 64, stop: std::time::Duration::ZERO, ..Limits::default() };
     Ok(brigade_web::serve(listener, router, limits, stop).await?)

@@ -70,7 +70,7 @@ impl Planner {
     pub(crate) fn start(self: Arc<Self>, what_if: WhatIf) -> mpsc::Receiver<Value> {
         // Progress messages are dropped if the page falls behind, so a short queue is enough.
         let (sender, receiver) = mpsc::channel(4);
-        brigade_net::task::spawn_brief(async move {
+        brigade_host::task::spawn_brief(async move {
             let mut cache = tokio::select! {
                 cache = self.cache.clone().lock_owned() => cache,
                 () = sender.closed() => return,

@@ -3,7 +3,7 @@
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 
-use brigade_net::secret;
+use brigade_host::secret;
 
 pub use secret::{digest as hash, is_same};
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use brigade_types::webhook::{Delivery, Endpoint, Notice, Retry, SendResult, Webhook};
 
 use super::{Job, Sender};

@@ -40,7 +40,7 @@ pub(super) fn format_body(delivery: &Delivery, service: Option<Service>) -> serd
 pub(crate) fn identify_message(Delivery { number, notice, .. }: &Delivery) -> String {
     // An alert gets its number only after it has been sent.
     let key = if notice.is_alert() { format!("{:?} {:?}", notice.kitchen, notice.reason) } else { number.to_string() };
-    format!("msg_{}", &brigade_net::secret::digest(&format!("{key} {} {}", notice.wall, notice.order))[..32])
+    format!("msg_{}", &brigade_host::secret::digest(&format!("{key} {} {}", notice.wall, notice.order))[..32])
 }
 
 /// Returns the `webhook-signature` header.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use brigade_api::Message;
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use brigade_protocol::health::{KitchenProblem, PROBLEMS_MAX};
 use brigade_types::text::escape_controls;
 

@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use reqwest::header::HeaderValue;
 use reqwest::{Client, Response, StatusCode, redirect};
 
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use brigade_net::tls::{self, Dialer};
 use brigade_types::text::escape_controls;
 use brigade_types::webhook::{Endpoint, Retry, SendResult};

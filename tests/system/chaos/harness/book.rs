@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use brigade_check_history::{
     BackendFact, BrokerEvent, BrokerFact, ClientFact, Fact, Fault, FaultFact, Outcome, Step, Writer,
 };
-use brigade_net::clock::boottime_ms;
+use brigade_host::clock::boottime_ms;
 
 /// Writes facts to the history.
 pub struct Recorder {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use brigade_check_history::{Answer, Ask, BrokerEvent, Fault, Need};
-use brigade_net::clock::boottime_ms;
+use brigade_host::clock::boottime_ms;
 use brigade_testkit::patience::poll;
 use rustix::process::Signal;
 

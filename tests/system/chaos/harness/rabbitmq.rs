@@ -6,7 +6,7 @@ use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use brigade_net::files;
+use brigade_host::files;
 use brigade_net::loopback::Claim;
 use brigade_testkit::process::{Process, wait_for};
 
@@ -24,7 +24,7 @@ impl RabbitMq {
     pub fn start(addresses: &BTreeMap<u64, Address>, dir: &Path) -> Self {
         let ports = Claim::of(addresses.len() + 1).unwrap();
         let port = |n: u64| ports.addresses()[n as usize].port().to_string();
-        files::replace(&dir.join(".erlang.cookie"), brigade_net::secret::draw("c"), files::PRIVATE).unwrap();
+        files::replace(&dir.join(".erlang.cookie"), brigade_host::secret::draw("c"), files::PRIVATE).unwrap();
         let mapper = Process::spawn(&mut create_command("epmd", dir, &port(0)));
         let start_node = |(n, address): (&u64, &Address)| {
             let mut command = create_command("rabbitmq-server", dir, &port(0));

@@ -144,7 +144,7 @@ impl Step {
             kitchen.replay_instructions();
         }
         kitchen.run_for(self.pause);
-        report.injected(self.what, at..brigade_net::clock::boottime_ms());
+        report.injected(self.what, at..brigade_host::clock::boottime_ms());
     }
 
     fn inject(self, kitchen: &mut TestKitchen, leader: u64, follower: u64) -> u64 {
@@ -167,7 +167,7 @@ impl Step {
             FaultKind::BrokerWiped => self.restart_broker(kitchen, true),
             FaultKind::PowerCut => {
                 kitchen.reboot_devices();
-                brigade_net::clock::boottime_ms()
+                brigade_host::clock::boottime_ms()
             }
             FaultKind::FollowerWithoutLeader => {
                 self.disconnect(kitchen, &[(Party::Node(follower), Party::Node(leader))])
@@ -179,7 +179,7 @@ impl Step {
                 at
             }
             FaultKind::StarveLeader => {
-                let at = brigade_net::clock::boottime_ms();
+                let at = brigade_host::clock::boottime_ms();
                 kitchen.starve(&[leader], || std::thread::sleep(self.duration));
                 at
             }

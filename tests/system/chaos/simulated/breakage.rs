@@ -33,7 +33,7 @@ const SITE: Site = Site {
     rush: Some(Rush { pizzas: 45, speed: 40, recipe: "quick" }),
 };
 
-/// A task, as `crates/net/src/task/faults.rs` lists it.
+/// A task, as `crates/host/src/task/faults.rs` lists it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Task {
     name: &'static str,

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use brigade_check_history::{Answer, Ask, History, calls};
-use brigade_net::clock::boottime_ms;
+use brigade_host::clock::boottime_ms;
 use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::runtime::Handle;

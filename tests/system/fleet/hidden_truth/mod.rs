@@ -44,7 +44,7 @@ fn list(value: &Value) -> Vec<Value> {
 }
 
 fn write_later() -> String {
-    brigade_api::rfc3339(brigade_net::clock::wall_ms() + AHEAD_MS)
+    brigade_api::rfc3339(brigade_host::clock::wall_ms() + AHEAD_MS)
 }
 
 impl Day {

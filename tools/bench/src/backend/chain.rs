@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep_until};
 use brigade_backend::Options;
 use brigade_backend::orders::new_order::Place;
 use brigade_backend::store::{self, Connection, Holder, Mode, Registration, Role, Store, TokenRow};
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use brigade_net::tls::Dialer;
 use brigade_web::access::token::hash;
 

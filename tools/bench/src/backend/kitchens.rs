@@ -125,7 +125,7 @@ impl Kitchen {
         let held = state.orders.iter().filter(|(_, is_held)| **is_held).map(|(held, _)| held.clone()).collect();
         ExchangeRequest {
             held,
-            ..ExchangeRequest::new(series, brigade_net::clock::boottime_ms(), state.acknowledged + 1)
+            ..ExchangeRequest::new(series, brigade_host::clock::boottime_ms(), state.acknowledged + 1)
         }
     }
 

@@ -64,7 +64,7 @@ pub async fn measure(args: &Args) -> Result<Figures> {
 /// Returns the SQL that adds one order, audit record and log line per second, and an acknowledged escalation for every tenth.
 fn write_history(from: u32, to: u32) -> String {
     let numbers = format!("WITH RECURSIVE n (i) AS (SELECT {from} UNION ALL SELECT i + 1 FROM n WHERE i + 1 < {to})");
-    let now = brigade_net::clock::wall_ms();
+    let now = brigade_host::clock::wall_ms();
     format!(
         "{numbers} INSERT INTO orders (id, body, client, pizzas, state, kitchen, assignment, cancel_requested, reason, returned_by, revision, \
          placed_wall, changed_wall) SELECT 'o' || i, '{{\"items\":[\"funghi\"]}}', CASE WHEN i % 3 = 0 THEN 'other' ELSE 'shop' END, 1, \

@@ -14,8 +14,8 @@ use axum::routing::put;
 use axum::serve::ListenerExt;
 use tokio::net::TcpListener;
 
+use brigade_host::shutdown;
 use brigade_kitchen::Command;
-use brigade_net::shutdown;
 use brigade_replica::{Options, Peer, RaftNode, server};
 use brigade_web::{Limits, serve};
 

@@ -35,7 +35,7 @@ pub(super) fn parse_reason(text: &str) -> Result<String> {
 
 impl Baseline {
     pub fn read(file: &Path) -> Result<Self> {
-        let read = || Self::parse(brigade_net::input::read_text(file)?.as_bytes());
+        let read = || Self::parse(brigade_host::input::read_text(file)?.as_bytes());
         read().with_context(|| format!("read the counts in {}", file.display()))
     }
 
@@ -51,7 +51,7 @@ impl Baseline {
     pub fn write(&self, file: &Path) -> Result<()> {
         let write = || {
             let json = serde_json::to_string_pretty(&self.0)? + "\n";
-            brigade_net::files::replace(&file.canonicalize()?, json, file.metadata()?.permissions().mode())
+            brigade_host::files::replace(&file.canonicalize()?, json, file.metadata()?.permissions().mode())
         };
         write().with_context(|| format!("write the counts to {}", file.display()))
     }

@@ -154,7 +154,7 @@ fn open_chain(rig: &Rig) -> Result<SteppedKitchen> {
         let backend = Backend::open_with_clocks(
             options,
             Arc::new(|| 1_000_000),
-            Arc::new(brigade_net::clock::wall_ms),
+            Arc::new(brigade_host::clock::wall_ms),
             CancellationToken::new(),
         )
         .await?;

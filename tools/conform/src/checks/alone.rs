@@ -4,7 +4,7 @@ use super::super::bench::Bench;
 use super::super::work::LONG_MS;
 use super::super::{Stop, expect};
 use super::accept::LATER_MS;
-use brigade_net::clock;
+use brigade_host::clock;
 use brigade_protocol::{ConnState, Lease, Millis, Op, TaskStart, TaskState};
 
 /// Minimum heartbeat interval for timing-sensitive checks, which must be accurate to within half an interval. The value leaves some slack

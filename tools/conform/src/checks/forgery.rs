@@ -61,7 +61,7 @@ pub(super) async fn forged_messages_are_ignored(bench: &mut Bench) -> Result<(),
 }
 
 async fn send_forgeries(bench: &mut Bench, key: &SigningKey) -> Result<(), Stop> {
-    let other_key = brigade_net::secret::draw("").parse().expect("any 32 bytes are a key");
+    let other_key = brigade_host::secret::draw("").parse().expect("any 32 bytes are a key");
     for (topic, payload) in bench.build_messages(Epoch(bench.epoch.0 + 1)) {
         let forgeries = [
             ("signed with another key", sign(&other_key, &topic, &payload, u64::MAX)),

@@ -190,13 +190,13 @@ pub(super) async fn task_without_lease_expires(bench: &mut Bench) -> Result<(), 
     let within_ms = 400;
     let task = TaskStart { start_within_ms: Some(within_ms), ..bench.task(LONG_MS) };
     let cmd: Cmd = bench.cmd(Op::TaskStart(task.clone()));
-    let sent_at = brigade_net::clock::boottime_ms();
+    let sent_at = brigade_host::clock::boottime_ms();
     bench.send_cmd(&cmd);
     bench.expect_result(cmd.id, brigade_protocol::CommandResult::Done).await?;
     let expected = format!("EXPIRED {within_ms} ms after it was accepted");
     let limit_ms = within_ms + bench.limit_ms();
     bench.wait_for(&expected, limit_ms, |seen| seen.task_is(&task.attempt, TaskState::Expired)).await?;
-    let after_ms = brigade_net::clock::boottime_ms() - sent_at;
+    let after_ms = brigade_host::clock::boottime_ms() - sent_at;
     expect(after_ms + 20 >= within_ms, || (expected, format!("{after_ms} ms after it was sent")))?;
     bench.allow_start(cmd.id);
     bench.run_for(bench.quiet_ms()).await?;

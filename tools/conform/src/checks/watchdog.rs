@@ -4,7 +4,7 @@ use super::super::bench::Bench;
 use super::super::seen::Seen;
 use super::super::work::{LONG_MS, SHORT_MS};
 use super::super::{Hand, Stop, expect, skip};
-use brigade_net::clock;
+use brigade_host::clock;
 use brigade_protocol::{Action, CommandResult, Level, Millis, Op, TaskStart, TaskState};
 
 /// Watchdog limit, set well below the duration of the test tasks.

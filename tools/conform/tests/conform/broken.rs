@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use brigade_device::{Device, Output, Session};
 use brigade_device_sim::sim::{FaultHandle, Machine, MachineOptions, World, facts_of};
+use brigade_host::clock;
 use brigade_mqtt::{self as mqtt, Client, Event, Publication};
-use brigade_net::clock;
 use brigade_protocol::*;
 
 use crate::flaws::Flaw;

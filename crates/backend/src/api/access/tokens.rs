@@ -8,7 +8,7 @@ use axum::{Extension, Json as JsonBody};
 pub(crate) use brigade_api::backend::token::{AddedView, NewTokenBody, TokenRoleWord, TokenView, Tokens};
 use brigade_api::fields::Extensible::Known;
 use brigade_api::rfc3339;
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use brigade_protocol as protocol;
 use brigade_web::access::token::respond_with_secret;
 

@@ -5,7 +5,7 @@ use axum::response::Response;
 use axum::{Extension, Json as JsonBody};
 
 use brigade_api::webhook::{RedeliveryBody, WebhookBody, WebhookDeliveries, WebhookView, Webhooks};
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use brigade_protocol::Id as IdText;
 use brigade_types::webhook::{Secret, Webhook};
 use brigade_web::access::token::respond_with_secret;

@@ -30,7 +30,7 @@ const STALLED_CALLS: u64 = 3;
     extensions(("x-problems" = json!([Kind::Stalled]))),
 )]
 pub(crate) async fn livez(State(backend): State<Backend>) -> Result<&'static str, Problem> {
-    if let Some(failure) = brigade_net::task::find_failure() {
+    if let Some(failure) = brigade_host::task::find_failure() {
         return Err(Problem::new(Kind::Stalled, format!("{failure}: restart this instance")));
     }
     check_tasks(&backend, DEAD_CALLS).map(|()| "alive\n")

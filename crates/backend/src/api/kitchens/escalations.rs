@@ -10,7 +10,7 @@ use brigade_protocol as protocol;
 
 use crate::Backend;
 use crate::store::{self, AuditEntry, EscalationFilter};
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 
 use brigade_api::Items;
 use brigade_web::page_limit;

@@ -195,7 +195,7 @@ pub(crate) async fn retire(
                 let is_retired = store::retire_kitchen(c, &kitchen).await?;
                 if is_retired {
                     store::add_audit(c, &entry).await?;
-                    store::note_kitchen(c, &kitchen, brigade_net::clock::wall_ms()).await?;
+                    store::note_kitchen(c, &kitchen, brigade_host::clock::wall_ms()).await?;
                 }
                 Ok(is_retired)
             })

@@ -15,7 +15,7 @@ use crate::Backend;
 use crate::configuration::Document;
 use crate::configuration::impact::{Change, list_losses};
 use crate::store::{self, AuditEntry};
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use brigade_protocol as protocol;
 
 use brigade_api::menu::MenuFinding;

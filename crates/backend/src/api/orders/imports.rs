@@ -191,7 +191,7 @@ impl Arrival {
     /// from 1. A payload that names no order is its own key.
     pub(crate) fn derive_id(&self) -> protocol::Id {
         let key = read_key(self.platform, &self.payload).unwrap_or_else(|| self.payload.to_string());
-        let digest = brigade_net::secret::digest(&format!("{key} {}", self.owner));
+        let digest = brigade_host::secret::digest(&format!("{key} {}", self.owner));
         format!("{}-{digest:.24}", self.platform.as_str()).parse().expect("the name and the digits form a valid ID")
     }
 }

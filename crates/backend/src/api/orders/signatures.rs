@@ -8,7 +8,7 @@ use axum::body::Body;
 use axum::http::request::Parts;
 use ring::hmac;
 
-use brigade_net::{input, secret};
+use brigade_host::{input, secret};
 
 use crate::Backend;
 use crate::access::Caller;

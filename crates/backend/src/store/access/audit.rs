@@ -4,7 +4,7 @@
 use sqlx::any::AnyRow;
 use sqlx::{AnyConnection, AssertSqlSafe};
 
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 
 use crate::input::make_printable;
 use crate::store::selection::select_range;

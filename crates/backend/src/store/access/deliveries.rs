@@ -6,7 +6,7 @@
 use sqlx::any::AnyRow;
 use sqlx::{AnyConnection, AssertSqlSafe};
 
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use brigade_types::webhook::{Delivery, DeliveryState, Endpoint, Retry, SendResult};
 use brigade_web::webhook::api::DeliveryQuery;
 use brigade_web::webhook::{IN_FLIGHT_MAX, Job, Queue};

@@ -3,7 +3,7 @@
 use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
 
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 
 use crate::store::changes::{REVOCATION, add_change};
 use crate::store::{Error, Store, int, number, text};

@@ -77,7 +77,7 @@ pub(crate) async fn put_webhook(
     let (before, endpoint) = lock_webhook(connection, &new.id).await?.unzip();
     new.secret = before.as_ref().filter(|_| !rotate_secret).map_or(new.secret, |before| before.secret.clone());
     let mut endpoint = endpoint.unwrap_or_default();
-    endpoint.follow_change(before.as_ref(), &new, headers, brigade_net::clock::wall_ms());
+    endpoint.follow_change(before.as_ref(), &new, headers, brigade_host::clock::wall_ms());
     // Delete any deliveries left over from an earlier webhook with this ID. A delivery can be left over if an order changes while the
     // webhook is being removed.
     delete_orphans(connection, &new.id).await?;

@@ -15,7 +15,7 @@ use sqlx::{Any, AnyConnection, AssertSqlSafe, Connection, Either, Execute, Execu
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, timeout, timeout_at};
 
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 
 use super::backlog::{Backlog, Ticket};
 use crate::store::Error;

@@ -29,7 +29,7 @@ pub(crate) struct Writer(mpsc::Sender<Job>, Duration);
 impl Writer {
     pub(crate) fn start(pool: AnyPool, timeout: Duration) -> Self {
         let (sender, jobs) = mpsc::channel(QUEUE_MAX);
-        brigade_net::task::Task::essential("database-writer", run(pool, jobs)).spawn();
+        brigade_host::task::Task::essential("database-writer", run(pool, jobs)).spawn();
         Self(sender, timeout)
     }
 

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use sqlx::{AnyConnection, AssertSqlSafe, Connection, Executor};
 
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 
 use super::backup_contents::{DROP_MACHINE, add_sealed_machine};
 use super::file::{copy_database, find_path};
@@ -47,7 +47,7 @@ pub async fn back_up(options: &Options, file: &Path) -> Result<(), BackupError> 
     let write = async {
         copy_database(&to_url(&database, "rw"), &unsealed).await?;
         add_sealed_machine(&to_url(&unsealed, "rw"), &sealed).await?;
-        Ok(brigade_net::files::rename(&unsealed, file)?)
+        Ok(brigade_host::files::rename(&unsealed, file)?)
     };
     write.await.inspect_err(|_| drop(fs::remove_file(&unsealed))).map_err(writing(file))
 }
@@ -162,7 +162,7 @@ fn swap_files(staged: &Path, database: &Path, kept: &Path) -> std::io::Result<()
     // If root runs the command, the file must still belong to the backend's user. For any other user, the call is needless and may fail.
     let directory = fs::metadata(staged.canonicalize()?.parent().unwrap_or(staged))?;
     let _ = chown(staged, Some(directory.uid()), Some(directory.gid()));
-    brigade_net::files::rename(staged, database)
+    brigade_host::files::rename(staged, database)
 }
 
 /// Copies the rows of the attached backup, if there is one, and begins the recovery. A running backend sees all of this or none.

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use sqlx::{AnyConnection, Connection, Executor};
 
-use brigade_net::backups::Contents;
+use brigade_host::backups::Contents;
 
 use super::backup::to_url;
 use crate::store::{Error, number, text};

@@ -10,7 +10,7 @@ use sqlx::any::AnyConnectOptions;
 use sqlx::sqlite::SqliteConnectOptions;
 use sqlx::{AnyConnection, Connection};
 
-use brigade_net::files::{self, PRIVATE};
+use brigade_host::files::{self, PRIVATE};
 
 use crate::store::Error;
 

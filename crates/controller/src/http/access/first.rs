@@ -13,8 +13,8 @@ use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
+use brigade_host::files;
 use brigade_kitchen::{Command, NewToken, Role, Token};
-use brigade_net::files;
 use brigade_replica::RaftNode;
 
 use super::token;

@@ -14,8 +14,8 @@ use axum::http::HeaderMap;
 use axum::http::header::{HeaderValue, WWW_AUTHENTICATE};
 use axum::http::request::Parts;
 
+use brigade_host::clock::wall_ms;
 use brigade_kitchen::{Order, Role, TokenHash, TokenId};
-use brigade_net::clock::wall_ms;
 use brigade_web::access::token::format_actor;
 use brigade_web::access::{Credential, Denial};
 use brigade_web::bearer;

@@ -9,9 +9,9 @@ use std::collections::BTreeMap;
 use axum::http::header::{AUTHORIZATION, HeaderMap, HeaderValue};
 use parking_lot::{Mutex, MutexGuard};
 
+use brigade_host::clock::wall_ms;
 use brigade_kitchen::people::access::hour_of;
 use brigade_kitchen::{Command, Reply, TokenId};
-use brigade_net::clock::wall_ms;
 
 use super::Caller;
 use crate::http::state::Api;
@@ -51,7 +51,7 @@ impl Api {
             return;
         }
         let (api, token, authorization) = (self.clone(), token.clone(), headers.get(AUTHORIZATION).cloned());
-        brigade_net::task::spawn_brief(async move {
+        brigade_host::task::spawn_brief(async move {
             api.0.recorded_uses.forget(|token| api.node().with_kitchen(|kitchen| kitchen.token(token).is_none()));
             if !api.record_use(&token, hour, authorization).await {
                 api.0.recorded_uses.undo(&token);

@@ -31,7 +31,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Runs a request with a timeout. Adds the `brigade-*` headers to the response if the caller is authorized.
 pub(crate) async fn edge(State(api): State<Api>, request: Request, next: Next) -> Response {
-    brigade_net::task::strike(request.uri().path());
+    brigade_host::task::strike(request.uri().path());
     let begun = Instant::now();
     let method = request.method().clone();
     let route = request.extensions().get::<MatchedPath>().map_or("none".to_owned(), |p| p.as_str().to_owned());

@@ -7,8 +7,8 @@ use axum::http::header::AUTHORIZATION;
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 
+use brigade_host::clock::{boottime_ms, wall_ms};
 use brigade_kitchen::Role;
-use brigade_net::clock::{boottime_ms, wall_ms};
 use brigade_web::{Peer, bearer};
 
 use super::forward;

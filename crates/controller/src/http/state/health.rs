@@ -1,7 +1,7 @@
 //! The one list of a kitchen's problems: those of `headline` and those of `upkeep`. The API, alerts and the report to the backend read it.
 
+use brigade_host::clock::boottime_ms;
 use brigade_kitchen::NodeId;
-use brigade_net::clock::boottime_ms;
 use brigade_protocol::health::{KitchenHealth, KitchenProblem, NodeHealth};
 use brigade_web::webhook::ProblemList;
 

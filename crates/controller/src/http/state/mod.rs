@@ -13,7 +13,7 @@ use std::sync::Arc;
 use tokio::sync::{Semaphore, mpsc, watch};
 use tokio_util::sync::CancellationToken;
 
-use brigade_net::task::{Task, with_clone};
+use brigade_host::task::{Task, with_clone};
 use brigade_net::tls::Dialer;
 use brigade_replica::RaftNode;
 

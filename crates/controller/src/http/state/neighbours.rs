@@ -38,7 +38,7 @@ pub(super) async fn keep_asking(inner: Weak<Inner>) {
         let elsewhere = if is_due { ask_all(&api).await } else { Elsewhere::Unknown };
         *api.0.elsewhere.lock() = elsewhere;
         drop(api);
-        brigade_net::task::pause(ASK_EVERY).await;
+        brigade_host::task::pause(ASK_EVERY).await;
     }
 }
 

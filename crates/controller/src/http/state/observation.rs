@@ -3,8 +3,8 @@
 use std::sync::Weak;
 use std::time::Duration;
 
+use brigade_host::clock::wall_ms;
 use brigade_kitchen::NodeId;
-use brigade_net::clock::wall_ms;
 
 use super::{Api, Inner};
 use crate::headline::ReplicaFacts;
@@ -34,7 +34,7 @@ pub(super) async fn keep_observing(inner: Weak<Inner>) {
     while let Some(api) = inner.upgrade().map(Api).filter(|api| !api.sources().stop.is_cancelled()) {
         observe(&api, cut_off(&api).await.is_some());
         drop(api);
-        brigade_net::task::pause(OBSERVE_EVERY).await;
+        brigade_host::task::pause(OBSERVE_EVERY).await;
     }
 }
 

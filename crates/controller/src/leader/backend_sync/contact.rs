@@ -7,9 +7,9 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
+use brigade_host::clock::boottime_ms;
+use brigade_host::task::pause;
 use brigade_kitchen::{Millis, Rules};
-use brigade_net::clock::boottime_ms;
-use brigade_net::task::pause;
 use brigade_net::tls::{Dialer, PeerHttp};
 use brigade_protocol::recall::Recall;
 use brigade_replica::RaftNode;

@@ -3,8 +3,8 @@
 use parking_lot::Mutex;
 use tracing::{info, warn};
 
+use brigade_host::clock::boottime_ms;
 use brigade_kitchen::Millis;
-use brigade_net::clock::boottime_ms;
 use brigade_protocol::exchange::ExchangeAnswer;
 
 use super::contact;

@@ -34,8 +34,8 @@ use rand::RngExt;
 use tokio::time::{Instant, sleep, timeout_at};
 use tracing::warn;
 
+use brigade_host::clock::boottime_ms;
 use brigade_kitchen::{AuditContext, Millis, Role};
-use brigade_net::clock::boottime_ms;
 use brigade_net::tls::Dialer;
 use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
 

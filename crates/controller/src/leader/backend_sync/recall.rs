@@ -74,7 +74,7 @@ pub(crate) fn find_pending(status: &Status) -> Option<Recall> {
 
 /// Returns the page that the backend has asked for. If the archive can't be read, the backend asks again.
 pub(crate) async fn answer(node: &RaftNode, recall: Option<Recall>) -> Option<Recalled> {
-    let (node, recall, wall) = (node.clone(), recall?, brigade_net::clock::wall_ms());
+    let (node, recall, wall) = (node.clone(), recall?, brigade_host::clock::wall_ms());
     let page = tokio::task::spawn_blocking(move || read_recalled(&node, recall, wall)).await.ok()?;
     page.inspect_err(|error| tracing::warn!(%error, "Failed to list the orders for the backend: {error}")).ok()
 }

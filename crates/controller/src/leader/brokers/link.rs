@@ -14,10 +14,10 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tracing::{debug, info, warn};
 
+use brigade_host::clock::boottime_ms;
+use brigade_host::task::Task;
 use brigade_kitchen::{Epoch, Kitchen};
 use brigade_mqtt::{Client, Error, Event, Message, Options as MqttOptions, Publication, Publisher, Qos};
-use brigade_net::clock::boottime_ms;
-use brigade_net::task::Task;
 use brigade_protocol::{Leader, LeaderState, Payload, Topic, cluster, controller_filters, encode};
 use brigade_replica::RaftNode;
 

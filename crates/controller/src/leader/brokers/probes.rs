@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use tokio::time::{Interval, MissedTickBehavior, interval};
 
+use brigade_host::clock::boottime_ms;
 use brigade_kitchen::Millis;
 use brigade_mqtt::{Client, Error, Event, Qos, Remedy, Silence};
-use brigade_net::clock::boottime_ms;
 use brigade_protocol::{Id, Leaf, controller_filters};
 
 const CHECK_EVERY: Duration = Duration::from_millis(200);

@@ -11,9 +11,9 @@ use std::time::Duration;
 use tokio::time::sleep;
 use tracing::warn;
 
+use brigade_host::clock::boottime_ms;
 use brigade_kitchen::leadership::cluster::Cluster;
 use brigade_kitchen::{Command, Epoch, Kitchen, Millis, Reply, Rival};
-use brigade_net::clock::boottime_ms;
 use brigade_protocol::LeaderState;
 
 use super::presence::Announcement;

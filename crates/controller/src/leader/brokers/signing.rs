@@ -8,9 +8,9 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use parking_lot::Mutex;
 use tracing::warn;
 
+use brigade_host::clock::boottime_ms;
 use brigade_kitchen::{DeviceId, Kitchen, Standing};
 use brigade_mqtt::{Message, Publication};
-use brigade_net::clock::boottime_ms;
 use brigade_protocol::signature::{self, Rejection, SigningKey};
 use brigade_protocol::{Facts, Leaf, Topic, decode};
 

@@ -19,9 +19,9 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 use tracing::{info, warn};
 
+use brigade_host::clock::boottime_ms;
+use brigade_host::task;
 use brigade_kitchen::{Command, Device, Kitchen, Life, Millis, Standing, StandstillWatch};
-use brigade_net::clock::boottime_ms;
-use brigade_net::task;
 use brigade_net::tls::Dialer;
 use brigade_replica::RaftNode;
 

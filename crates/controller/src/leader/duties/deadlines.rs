@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use brigade_host::task;
 use brigade_kitchen::{Command, Epoch, Kitchen};
-use brigade_net::task;
 use brigade_replica::RaftNode;
 
 use crate::leader::liveness::attention::Attention;

@@ -7,8 +7,8 @@
 
 use std::time::Duration;
 
+use brigade_host::clock::boottime_ms;
 use brigade_kitchen::{DeviceId, Epoch, Instruction, Kitchen, Millis, Op};
-use brigade_net::clock::boottime_ms;
 use brigade_protocol::{Heartbeat, Lease};
 use brigade_replica::RaftNode;
 

@@ -69,7 +69,7 @@ fn split_ticket(pizza: PizzaId, ticket: &str) -> Vec<Value> {
         room -= bytes;
         texts.last_mut().expect("a part has been added").push(character);
     }
-    let (digest, count) = (format!("{:.16}", brigade_net::secret::digest(ticket)), texts.len());
+    let (digest, count) = (format!("{:.16}", brigade_host::secret::digest(ticket)), texts.len());
     let describe = |(part, text): (usize, String)| json!({ "pizza": pizza.to_string(), "digest": digest, "part": part, "parts": count, "text": text });
     texts.into_iter().enumerate().map(describe).collect()
 }

@@ -6,8 +6,8 @@
 
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
+use brigade_host::clock::boottime_ms;
 use brigade_kitchen::Millis;
-use brigade_net::clock::boottime_ms;
 
 /// A shorter pause harms no device: one is suspect after three heartbeats, and a report has 5 s of grace by default.
 const PAUSE_MS: Millis = 2_000;

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use brigade_host::clock::boottime_ms;
 use brigade_kitchen::{Command, DeviceId, Millis};
-use brigade_net::clock::boottime_ms;
 
 use crate::leader::tenure::Shared;
 
@@ -19,7 +19,7 @@ const DEAF_MS: Millis = 10_000;
 pub(in crate::leader) async fn run(shared: Arc<Shared>) {
     let mut awaited_since: BTreeMap<DeviceId, Millis> = BTreeMap::new();
     loop {
-        brigade_net::task::pause(TICK).await;
+        brigade_host::task::pause(TICK).await;
         let awaited = find_unreported_devices(&shared);
         awaited_since.retain(|device, _| awaited.contains_key(device));
         for (device, heard_ms) in awaited {

@@ -10,8 +10,8 @@ use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use tokio::task::JoinSet;
 
+use brigade_host::clock::boottime_ms;
 use brigade_kitchen::{DeviceId, Millis, NodeId};
-use brigade_net::clock::boottime_ms;
 use brigade_net::tls::{Dialer, PeerHttp};
 use brigade_protocol::{Heartbeat, Leaf, Receipt, Topic, decode};
 use brigade_replica::RaftNode;
@@ -143,7 +143,7 @@ pub(in crate::leader) async fn ask_others_within(
     http: &PeerHttp,
     urls: &[String],
 ) -> Vec<HeartbeatReport> {
-    brigade_net::task::expect_wait(limit);
+    brigade_host::task::expect_wait(limit);
     let mut asked = JoinSet::new();
     for url in urls {
         let request = fetch_report(http.clone(), url.clone());

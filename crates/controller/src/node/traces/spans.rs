@@ -4,9 +4,9 @@
 //! IDs are derived by hashing names, so two replicas that build the same trace after a failover produce the same IDs. The trace ID can be
 //! computed from the order ID.
 
+use brigade_host::secret;
 use brigade_kitchen::orders::pizza::{Judgement, PastAttempt};
 use brigade_kitchen::{ArchivedOrder, Millis};
-use brigade_net::secret;
 
 /// The part of the system that did the work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,11 +4,11 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use brigade_host::config_keys::{Key, Scope};
 use brigade_kitchen::enrolment::{
     BACKEND, EnrolmentChange, NodeSettings, OPEN, STORE, SettingsChange, Source, UNSET, find_unit,
 };
 use brigade_kitchen::{Kitchen, NodeId};
-use brigade_net::config_keys::{Key, Scope};
 
 use super::Member;
 use crate::config::declared::DECLARED;

@@ -9,9 +9,9 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use brigade_api::kitchen::upgrade::Restarts;
+use brigade_host::clock::boottime_ms;
+use brigade_host::program::{Program, Stamp};
 use brigade_kitchen::{Kitchen, Millis, Rules};
-use brigade_net::clock::boottime_ms;
-use brigade_net::program::{Program, Stamp};
 
 use super::{Installed, Obstacle, Record, TURN_PATH, TurnRequest};
 use crate::upkeep::{ASK_EVERY, ASK_TIMEOUT, Upkeep};

@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 
 use tracing::{info, warn};
 
+use brigade_host::clock::boottime_ms;
+use brigade_host::files;
 use brigade_kitchen::{Kitchen, Millis, NodeId, Rules};
-use brigade_net::clock::boottime_ms;
-use brigade_net::files;
 
 use super::{Obstacle, Record, is_managed};
 use crate::config::shared::RULES_MAX;

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 use tracing::info;
 
 use brigade_api::kitchen::upgrade::Restarts;
+use brigade_host::clock::boottime_ms;
 use brigade_kitchen::{Millis, NodeId, Reply};
-use brigade_net::clock::boottime_ms;
 
 use super::{Obstacle, Record};
 use crate::headline::is_closed;

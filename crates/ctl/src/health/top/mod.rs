@@ -24,7 +24,7 @@ use ratatui::buffer::Buffer;
 use serde_json::Value;
 use tokio::sync::watch;
 
-use brigade_net::shutdown;
+use brigade_host::shutdown;
 
 use crate::{Failure, Out, Session};
 use link::{Link, Seen};

@@ -14,8 +14,8 @@ use serde_json::{Map, Value, json};
 
 use brigade_api::kitchen::food_safety::FoodPage;
 use brigade_api::rfc3339;
-use brigade_net::clock::wall_ms;
-use brigade_net::files;
+use brigade_host::clock::wall_ms;
+use brigade_host::files;
 
 use crate::orders::escape;
 use crate::time_argument::parse_limit;

@@ -4,11 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::list_undecided;
+use crate::allergens::{Cause, Conflict};
 use crate::dish::Allergens;
 use crate::message::Ending;
 use crate::orders::counter;
+use crate::orders::intake::changes;
 use crate::people::incident::Subject;
-use crate::{Archive, Incident, Kitchen, Order, OrderId, OrderStatus, Question, Recipe, RecipeId, people};
+use crate::{
+    Archive, ArchivedOrder, Incident, Kitchen, Order, OrderId, OrderStatus, Question, Recipe, RecipeId, people,
+};
 
 /// Maximum length of each list in the question, so that its row and its event stay small.
 const NAMED_MAX: usize = 30;
@@ -86,7 +91,7 @@ pub(crate) fn spread_added_allergens(kitchen: &mut Kitchen, archive: &dyn Archiv
     for id in kitchen.counter.list_with_any(&recipes, kitchen.wall()) {
         let Some(mut ready) = counter::find_closed(kitchen, &id, archive) else { continue };
         if ready.order.status == OrderStatus::Collected {
-            super::served::warn_served_guest(kitchen, ready);
+            warn_served_guest(kitchen, ready);
             continue;
         }
         let before = ready.list_statements();
@@ -120,4 +125,24 @@ fn ask_staff(kitchen: &mut Kitchen, mut new: AddedAllergens) {
         new.has_more = old.has_more;
     }
     people::raise_incident(kitchen, Question::AllergenAdded(new.shorten()), None);
+}
+
+/// Raises an alarm if a guest has received a dish that has since gained an allergen which they avoid.
+///
+/// The conflicts are stored with the order, so that the guest's page warns whatever becomes of the recipe.
+fn warn_served_guest(kitchen: &mut Kitchen, mut served: ArchivedOrder) {
+    let is_new = |conflict: &Conflict| {
+        conflict.cause != Cause::Unknown && !served.order.allergy.received.iter().any(|known| known.covers(conflict))
+    };
+    let conflicts: BTreeSet<_> =
+        list_undecided(kitchen, &served).into_iter().filter(is_new).take(super::NAMED_MAX).collect();
+    if conflicts.is_empty() {
+        return;
+    }
+    served.order.allergy.received.extend(conflicts.iter().cloned());
+    counter::store_closed(kitchen, &served);
+    changes::report_items(kitchen, &served.order, None);
+    let incident =
+        people::raise_incident(kitchen, Question::AllergenServed { order: served.order.id.clone(), conflicts }, None);
+    kitchen.incidents.set_subject(incident, Subject::of(&served.order, None));
 }

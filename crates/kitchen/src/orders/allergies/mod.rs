@@ -8,7 +8,6 @@ mod contents;
 mod notes;
 mod previous_reading;
 mod questions;
-mod served;
 
 pub use additions::AddedAllergens;
 pub use contents::{AllergenRemarks, JudgedItem};

@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::io::{self, Write};
 
-use brigade_net::clock::boottime_ms;
+use brigade_host::clock::boottime_ms;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 

@@ -8,7 +8,7 @@ use std::process::Command;
 use anyhow::{Result, ensure};
 use brigade_controller::config::Config;
 use brigade_controller::config::declared::{DECLARED, find_key};
-use brigade_net::config_keys::{Key, Scope};
+use brigade_host::config_keys::{Key, Scope};
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -69,7 +69,7 @@ async fn record() -> Recording {
     wait_until("a quote", async || backend.routing.quote(&body).await.is_ok()).await;
     let idle = backend.store().kitchens().await.unwrap().remove(0).report.unwrap();
 
-    let (order, placed_at, placed_wall) = ("o1".parse().unwrap(), Instant::now(), brigade_net::clock::wall_ms());
+    let (order, placed_at, placed_wall) = ("o1".parse().unwrap(), Instant::now(), brigade_host::clock::wall_ms());
     backend.orders.place("o1".parse().unwrap(), body, "shop", entry()).await.unwrap();
     let has_reached = async |state| backend.store().order(&order).await.unwrap().unwrap().standing.state == state;
     wait_until("the order", async || has_reached(OrderState::Ready).await).await;

@@ -7,8 +7,8 @@ use axum::response::Response;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use brigade_host::clock::wall_ms;
 use brigade_kitchen::{Command, Millis, NewToken, Reply, Role, TokenId};
-use brigade_net::clock::wall_ms;
 use brigade_web::access::token::{check_lifetime, check_name, respond_with_secret};
 
 use crate::http::access::{self, Caller, Mode};

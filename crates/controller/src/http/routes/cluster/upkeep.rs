@@ -5,7 +5,7 @@ use axum::extract::State;
 
 use brigade_api::Message;
 use brigade_api::kitchen::upkeep::{BackupRequestView, BackupsView, NodeUpkeepView, TargetView};
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 
 use crate::config::shared::mask_secret_files;
 use crate::http::access::{Caller, Who};

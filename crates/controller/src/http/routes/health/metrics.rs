@@ -102,7 +102,7 @@ impl Page {
             ends,
         );
         self.gauge("brigade_orders_open", "Open orders.", kitchen.active_orders().count() as u64);
-        let is_closed = crate::headline::is_closed(kitchen, brigade_net::clock::wall_ms());
+        let is_closed = crate::headline::is_closed(kitchen, brigade_host::clock::wall_ms());
         self.gauge(
             "brigade_closed",
             "1 while the kitchen is outside its opening hours and has nothing to cook.",

@@ -13,8 +13,8 @@ use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
+use brigade_host::clock::wall_ms;
 use brigade_kitchen::Kitchen;
-use brigade_net::clock::wall_ms;
 use brigade_replica::Sideline;
 
 use crate::headline::{Control, ReplicaFacts, describe_backend_problem, describe_isolation, find_backend_problem};
@@ -42,7 +42,7 @@ const BEHIND_MAX: u64 = 1_000;
     extensions(("x-problems" = json!([Kind::Stopping]))),
 )]
 pub(crate) async fn livez(State(api): State<Api>) -> Result<&'static str, Problem> {
-    match api.node().watch_fatal().borrow().as_deref().or(brigade_net::task::find_failure()) {
+    match api.node().watch_fatal().borrow().as_deref().or(brigade_host::task::find_failure()) {
         None => Ok("ok\n"),
         Some(reason) => Err(Problem::new(Kind::Stopping, format!("this replica stopped: {reason}"))),
     }

@@ -98,7 +98,7 @@ pub(crate) async fn list_recipients(
         return Err(Refusal::NotOnMenu { article: Article::Recipe(id) }.into());
     }
     api.wait_until_written(read.index).await?;
-    let since = brigade_net::clock::wall_ms().saturating_sub(DAY_MS);
+    let since = brigade_host::clock::wall_ms().saturating_sub(DAY_MS);
     let found = tokio::task::spawn_blocking(move || find_recipients(&api, &id, since));
     let mut found = found.await.map_err(Problem::storage)??;
     found.complete &= journal_since.is_some_and(|wall| wall <= since);

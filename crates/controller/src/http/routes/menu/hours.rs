@@ -3,8 +3,8 @@
 use axum::extract::State;
 
 use brigade_api::hours::{HoursBody, HoursView};
+use brigade_host::clock::wall_ms;
 use brigade_kitchen::{Command, Kitchen};
-use brigade_net::clock::wall_ms;
 
 use crate::http::access::Caller;
 use crate::http::answer::Answer;

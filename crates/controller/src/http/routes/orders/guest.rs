@@ -6,10 +6,10 @@ use axum::http::{HeaderMap, header};
 use axum::response::IntoResponse;
 
 use brigade_api::fields::Extensible;
+use brigade_host::clock::wall_ms;
 use brigade_kitchen::orders::doubts::Doubt;
 use brigade_kitchen::people::incident;
 use brigade_kitchen::{ArchivedOrder, Kitchen, Millis, Order, OrderId, OrderStatus};
-use brigade_net::clock::wall_ms;
 use brigade_protocol::Id as IdText;
 use brigade_protocol::exchange::Step;
 use brigade_web::guest::{GuestLink, GuestQuery, GuestView, LinkQuery, Signer, Stage, Subject};

@@ -3,11 +3,11 @@
 
 use axum::extract::State;
 
+use brigade_host::clock::wall_ms;
 use brigade_kitchen::booking::{check_time, needs_working_kitchen};
 use brigade_kitchen::command::PROMISE_MS_MAX;
 use brigade_kitchen::schedule::forecast::Quote;
 use brigade_kitchen::{DeviceId, Item, Kitchen, Millis, PizzaId, Recipe, Refusal};
-use brigade_net::clock::wall_ms;
 use brigade_protocol::Id as IdText;
 
 use super::pizzas::find_open_order;

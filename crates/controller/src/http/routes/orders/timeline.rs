@@ -3,8 +3,8 @@
 use axum::extract::State;
 
 use brigade_api::kitchen::timeline::OrderTimeline;
+use brigade_host::clock::wall_ms;
 use brigade_kitchen::OrderId;
-use brigade_net::clock::wall_ms;
 use brigade_protocol::Id as IdText;
 use brigade_report::{build_timeline, find_by_number};
 

@@ -9,7 +9,7 @@ use utoipa::{IntoParams, ToSchema};
 use brigade_api::Language;
 use brigade_api::kitchen::replay::DayReplay;
 use brigade_api::kitchen::report::KitchenReport;
-use brigade_net::clock::wall_ms;
+use brigade_host::clock::wall_ms;
 use brigade_report::{Period, build_report, write_csv, write_workbook};
 
 use super::day_schemas::{Day, Week};

@@ -6,9 +6,9 @@ use axum::response::Response;
 
 use brigade_api::kitchen::enrolment::{InvitationKind, InvitationView, InvitedView, NewInvitationBody};
 use brigade_api::rfc3339;
+use brigade_host::clock::wall_ms;
 use brigade_kitchen::enrolment::{EnrolmentChange, EnrolmentRefusal, Invitation, NewInvitation, Purpose};
 use brigade_kitchen::{Command, Refusal, Reply, Role, TokenId};
-use brigade_net::clock::wall_ms;
 use brigade_net::tls::pinning::compute_fingerprint;
 use brigade_protocol::Id as IdText;
 use brigade_web::invitation::{self, Code, Secret};

@@ -73,12 +73,12 @@ async fn show_device_authority(State(api): State<Api>) -> Result<String, Problem
 
 impl Api {
     fn read_device_authority(&self) -> Option<String> {
-        let key = brigade_net::input::read_text(self.0.config.as_ref()?.tls.as_ref()?.dir.join(CA_KEY));
+        let key = brigade_host::input::read_text(self.0.config.as_ref()?.tls.as_ref()?.dir.join(CA_KEY));
         remove_constraints(&self.read_authority()?, &key.unwrap_or_default()).ok()
     }
 
     fn read_authority(&self) -> Option<String> {
-        brigade_net::input::read_text(self.0.config.as_ref()?.tls.as_ref()?.dir.join(CA)).ok()
+        brigade_host::input::read_text(self.0.config.as_ref()?.tls.as_ref()?.dir.join(CA)).ok()
     }
 
     /// Returns the configuration and the key directory, if this node can admit machines.

@@ -5,9 +5,9 @@ use axum::response::Response;
 use futures::future::join_all;
 
 use brigade_api::kitchen::enrolment::{GrantedPeer, NodeGrant, NodeRequest};
+use brigade_host::clock::wall_ms;
 use brigade_kitchen::enrolment::{Member, NewMember, Newcomer, Purpose};
 use brigade_kitchen::{Kitchen, NodeId};
-use brigade_net::clock::wall_ms;
 use brigade_replica::Sideline;
 
 use super::{conceal, derive_claim};

@@ -13,9 +13,9 @@ use utoipa::{IntoParams, ToSchema};
 
 use brigade_api::kitchen::production::{Production, ProductionRow};
 use brigade_api::{Moment, parse_rfc3339, rfc3339};
+use brigade_host::clock::wall_ms;
 use brigade_kitchen::formula::{escape_cell, unescape_cell};
 use brigade_kitchen::orders::food_safety::{COLUMNS, text};
-use brigade_net::clock::wall_ms;
 use brigade_web::calendar::Calendar;
 
 use super::reader::Reader;
