@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use reqwest::StatusCode;
 use tokio::task::JoinHandle;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 use brigade_api::menu::MenuDocumentView;
@@ -34,6 +34,13 @@ const STALE_MS: Millis = 5_000;
 const RETRY_MS: (u64, u64) = (100, 5_000);
 /// Extra time allowed for a kitchen's response, on top of the requested long-poll duration.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The same if another node can be asked instead.
+const QUICK_TIMEOUT: Duration = Duration::from_secs(3);
+/// Time for which every node gets the long timeout, after none has answered within the short one.
+const PATIENT_FOR: Duration = Duration::from_secs(300);
+/// Longest time for which a kitchen holds a poll, in milliseconds.
+const HOLD_MS_MAX: Millis = 6_000;
 
 /// Why polling a kitchen failed.
 #[derive(Debug, thiserror::Error)]
@@ -186,7 +193,7 @@ impl Exchange {
         let visit = |kitchen: Id| async move {
             let replicas = self.registration(&kitchen).map_or(0, |registration| registration.urls.len());
             for tries in 0..replicas {
-                match turn(self, client, &kitchen, tries, &mut None).await {
+                match turn(self, client, &kitchen, (tries, RESPONSE_TIMEOUT), &mut None).await {
                     Ok(()) => return,
                     Err(error) => tracing::debug!(%kitchen, %error, "Failed to poll kitchen {kitchen}: {error}"),
                 }
@@ -204,9 +211,17 @@ impl Exchange {
 async fn poll(exchange: Arc<Exchange>, client: reqwest::Client, kitchen: Id) {
     let (mut tries, mut retry_ms) = (0, RETRY_MS.0);
     let mut last = None;
+    let mut failures = 0;
+    let mut patient_until = Instant::now();
     loop {
-        match turn(&exchange, &client, &kitchen, tries, &mut last).await {
+        let nodes = exchange.registration(&kitchen).map_or(0, |registration| registration.urls.len());
+        if failures >= nodes {
+            patient_until = Instant::now() + PATIENT_FOR;
+        }
+        let timeout = if nodes < 2 || Instant::now() < patient_until { RESPONSE_TIMEOUT } else { QUICK_TIMEOUT };
+        match turn(&exchange, &client, &kitchen, (tries, timeout), &mut last).await {
             Ok(()) => {
+                failures = 0;
                 retry_ms = RETRY_MS.0;
                 exchange.poll_failures.lock().remove(&kitchen);
             }
@@ -221,6 +236,7 @@ async fn poll(exchange: Arc<Exchange>, client: reqwest::Client, kitchen: Id) {
                 metrics::counter!("brigade_backend_polls_failed_total").increment(1);
                 // Try the next replica: this one may be down.
                 tries += 1;
+                failures += usize::from(matches!(&error, PollError::Http(error) if error.is_timeout()));
                 // Jitter spreads out the retries for kitchens that failed at the same time.
                 sleep(Duration::from_millis(rand::random_range(retry_ms / 2..=retry_ms))).await;
                 retry_ms = (retry_ms * 2).min(RETRY_MS.1);
@@ -235,7 +251,7 @@ async fn turn(
     exchange: &Arc<Exchange>,
     client: &reqwest::Client,
     kitchen: &Id,
-    tries: usize,
+    (tries, timeout): (usize, Duration),
     last: &mut Option<ExchangeRequest>,
 ) -> Result<(), PollError> {
     let registration = exchange.registration(kitchen).ok_or(PollError::NoUrl)?;
@@ -245,6 +261,7 @@ async fn turn(
         url: format!("{}/v1/backend/exchange", url.trim_end_matches('/')),
         menu_url: format!("{}/v1/menu/document", url.trim_end_matches('/')),
         registration: &registration,
+        timeout,
     };
     let mut signal = exchange.signals.subscribe_to_kitchen(kitchen);
     let request = loop {
@@ -279,17 +296,19 @@ struct KitchenClient<'a> {
     url: String,
     menu_url: String,
     registration: &'a Registration,
+    /// Time for a response, on top of the time for which the kitchen may hold the request.
+    timeout: Duration,
 }
 
 impl KitchenClient<'_> {
     async fn fetch_request(&self, wait_ms: Millis) -> Result<ExchangeRequest, PollError> {
         let request = self.client.get(&self.url).query(&[("wait_ms", wait_ms)]);
-        let request = request.timeout(Duration::from_millis(wait_ms) + RESPONSE_TIMEOUT);
+        let request = request.timeout(Duration::from_millis(wait_ms.min(HOLD_MS_MAX)) + self.timeout);
         Ok(check_response(self.authorized(request).send().await?).await?.json().await?)
     }
 
     async fn send_answer(&self, answer: &ExchangeAnswer) -> Result<(), PollError> {
-        let request = self.client.put(&self.url).json(answer).timeout(RESPONSE_TIMEOUT);
+        let request = self.client.put(&self.url).json(answer).timeout(self.timeout);
         check_response(self.authorized(request).send().await?).await.map(drop)
     }
 
