@@ -84,8 +84,8 @@ impl SettingFault {
     /// The kitchen supplies a shared value that a file lacks.
     fn must_match(self, key: &Key) -> bool {
         match self.change {
-            Change::Missing => key.scope == Scope::Equal,
-            Change::Different | Change::Larger => key.scope != Scope::Local,
+            Change::Missing => !key.may_differ && key.scope != Scope::Stored,
+            Change::Different | Change::Larger => !key.may_differ,
         }
     }
 
