@@ -157,11 +157,9 @@ async fn serve(config: Arc<Config>, watcher: Option<Arc<Watcher>>, stop: &Cancel
     let roster = Roster { node: node.clone(), config: config.clone(), handovers };
     enrolled::spawn_duties(&mut supervisor, roster, reload_broker, (&peers_dialer, &status, &in_force), stop);
     supervisor.spawn_server("api-server", |stop| serve_api(api, router, acceptor, stop));
-    supervisor.spawn_observer(
-        "diagnosis",
-        (node.clone(), dialer, relay, recorder.clone()),
-        |(node, dialer, relay, recorder)| diagnosis::run(node, dialer, relay, recorder),
-    );
+    supervisor.spawn_observer("diagnosis", (node.clone(), dialer, relay), |(node, dialer, relay)| {
+        diagnosis::run(node, dialer, relay)
+    });
     let common = (node.clone(), peers_dialer.clone(), status.clone());
     supervisor.spawn_observer("control", (common.clone(), recorder.clone()), |((node, dialer, status), recorder)| {
         leader::control::follow(node, dialer, recorder, status)

@@ -15,6 +15,8 @@ pub(crate) enum Link {
     Peers,
     Api,
     Brokers,
+    /// The devices, as clients of its broker.
+    Devices,
     Backend,
     Printer,
 }
@@ -40,6 +42,7 @@ pub(super) fn list_defects(members: &BTreeMap<NodeId, Member>) -> BTreeSet<(Node
             // A node needs no other node's API, so its own end does not matter.
             (Link::Api, find_far_ends(&diagnosis.unreached_apis, &boxes).unwrap_or_default()),
             (Link::Brokers, blame_for_brokers(*id, members).into_iter().collect()),
+            (Link::Devices, diagnosis.deserted_brokers.iter().filter_map(|url| find_owner(url, members)).collect()),
             (Link::Backend, own(diagnosis.lacks_backend)),
             (Link::Printer, own(is_printer_on && diagnosis.reaches_printer == Some(false))),
         ];
@@ -59,15 +62,19 @@ fn find_far_ends(unreached: &BTreeSet<NodeId>, group: &BTreeSet<NodeId>) -> Opti
 /// Blames the machine of the one broker that a node misses, or else that node, if another one reaches a broker that it misses.
 fn blame_for_brokers(id: NodeId, members: &BTreeMap<NodeId, Member>) -> Option<NodeId> {
     let missed = &members[&id].diagnosis.unreached_brokers;
-    if let (1, Some(url)) = (missed.len(), missed.first()) {
-        let find_host = |url: &str| Some(Url::parse(url).ok()?.host_str()?.to_owned());
-        let mut hosts = members.iter().filter(|(_, it)| find_host(&format!("tcp://{}", it.peer)) == find_host(url));
-        if let (Some((owner, _)), None) = (hosts.next(), hosts.next()) {
-            return Some(*owner);
-        }
+    if let Some(owner) = missed.first().filter(|_| missed.len() == 1).and_then(|url| find_owner(url, members)) {
+        return Some(owner);
     }
     let boxes = || members.values().filter(|member| !member.is_witness);
     missed.iter().any(|url| boxes().any(|other| !other.diagnosis.unreached_brokers.contains(url))).then_some(id)
+}
+
+/// Returns the node on whose machine a broker runs, unless several nodes share that machine.
+fn find_owner(url: &str, members: &BTreeMap<NodeId, Member>) -> Option<NodeId> {
+    let find_host = |url: &str| Some(Url::parse(url).ok()?.host_str()?.to_owned());
+    let host = find_host(url)?;
+    let mut owners = members.iter().filter(|(_, it)| find_host(&format!("tcp://{}", it.peer)).as_ref() == Some(&host));
+    owners.next().map(|(owner, _)| *owner).filter(|_| owners.next().is_none())
 }
 
 #[cfg(test)]

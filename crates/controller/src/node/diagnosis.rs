@@ -1,4 +1,4 @@
-//! Tests this node's links to the brokers and to the other nodes' APIs, and a route to the backend that has failed. The results go into its
+//! Tests this node's links to the other nodes' APIs, and a route to the backend that has failed. The results go into its
 //! diagnosis, from which `headline::defects` names the faulty node.
 
 use std::collections::BTreeSet;
@@ -13,7 +13,6 @@ use brigade_net::probe::probe_api;
 use brigade_net::tls::Dialer;
 use brigade_replica::{Peer, RaftNode, Sideline};
 
-use crate::leader::HeartbeatRecorder;
 use crate::leader::backend_sync::relay::Relay;
 
 const CHECK_EVERY: Duration = Duration::from_secs(2);
@@ -21,17 +20,13 @@ const CHECK_EVERY: Duration = Duration::from_secs(2);
 const PROBE_LIMIT: Duration = Duration::from_secs(3);
 
 /// Runs until this future is dropped.
-pub(super) async fn run(node: RaftNode, dialer: Dialer, relay: Arc<Relay>, recorder: Arc<HeartbeatRecorder>) {
+pub(super) async fn run(node: RaftNode, dialer: Dialer, relay: Arc<Relay>) {
     let client = dialer.http().build().expect("the options of the HTTP client are valid");
     loop {
         task::pause(CHECK_EVERY).await;
         task::expect_wait(PROBE_LIMIT);
         let (apis, ()) = tokio::join!(list_unreached_apis(&node, &client, &dialer), relay.retest_route(PROBE_LIMIT));
-        let brokers = recorder.list_unreached_brokers();
-        node.update_diagnosis(|diagnosis| {
-            diagnosis.unreached_apis = apis;
-            diagnosis.unreached_brokers = brokers;
-        });
+        node.update_diagnosis(|diagnosis| diagnosis.unreached_apis = apis);
     }
 }
 

@@ -28,6 +28,8 @@ pub struct Diagnosis {
     pub unreached_apis: BTreeSet<NodeId>,
     /// The URLs of the brokers to which it has no connection.
     pub unreached_brokers: BTreeSet<String>,
+    /// The URLs of the brokers that the devices have left, although it reaches them.
+    pub deserted_brokers: BTreeSet<String>,
     /// True if its own route to the backend fails, although another node's works.
     pub lacks_backend: bool,
     /// Whether the label printer answered its latest question. None if it has not asked.

@@ -4,6 +4,7 @@
 //! as a witness, asks the others. The answer must never affect votes or leases.
 
 pub(crate) mod contact;
+mod desertion;
 pub(super) mod hearsay;
 pub(super) mod neglect;
 pub(super) mod receipts;
@@ -12,6 +13,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
+use desertion::Desertion;
 use hearsay::Peers;
 use receipts::Leased;
 use tokio::sync::watch;
@@ -52,6 +54,7 @@ pub(crate) async fn follow(
     let mut evidence = Evidence::default();
     let mut records = JoinSet::new();
     let mut pizzas = StandstillWatch::default();
+    let mut desertion = Desertion::default();
     loop {
         let now = boottime_ms();
         let tenure = {
@@ -79,9 +82,30 @@ pub(crate) async fn follow(
         recorder.lock_receipts().neglected_since = evidence.neglected_since;
         let control = conclude(&node, &evidence, now).unwrap_or_else(|| peers.find_cause(&node, recorder.report()));
         status.send_if_modified(|status| status.set_control(control, now));
+        watch_brokers(&node, &recorder, &mut desertion, control, now);
         watch_pizzas(&node, &mut pizzas, control, &status).await;
         task::pause(CHECK_EVERY).await;
     }
+}
+
+/// Adds the brokers to this node's diagnosis. Devices also leave a healthy broker if the leader fails them.
+fn watch_brokers(
+    node: &RaftNode,
+    recorder: &HeartbeatRecorder,
+    desertion: &mut Desertion,
+    control: Control,
+    now: Millis,
+) {
+    if control == Control::Unknown || contact::is_deposed(node) || !node.list_stalls().is_empty() {
+        desertion.excuse();
+    }
+    let (urls, subscribed_at): (Vec<_>, Vec<_>) = recorder.list_brokers().into_iter().unzip();
+    let deserted = desertion.observe(&recorder.pulses(), &subscribed_at, now);
+    let unreached = urls.iter().zip(&subscribed_at).filter(|(_, at)| at.is_none());
+    node.update_diagnosis(|diagnosis| {
+        diagnosis.unreached_brokers = unreached.map(|(url, _)| url.clone()).collect();
+        diagnosis.deserted_brokers = deserted.into_iter().filter_map(|link| urls.get(link).cloned()).collect();
+    });
 }
 
 /// The last resort. Time without control does not count, because it has an alarm of its own. Nor does time without the leader's entries,

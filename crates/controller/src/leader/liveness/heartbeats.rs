@@ -2,7 +2,7 @@
 //! tell each other how long ago they last heard from each device, and a node that takes charge starts with the
 //! heartbeats that it has recorded. This module publishes nothing and makes no decisions.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -70,11 +70,10 @@ impl HeartbeatRecorder {
         HeartbeatReport { listening, ages_ms, obeyed_ms, neglected_ms, ..HeartbeatReport::default() }
     }
 
-    /// Returns the URLs of the brokers to which this replica has no connection.
-    pub(crate) fn list_unreached_brokers(&self) -> BTreeSet<String> {
+    /// Returns the URL of each broker, and the start of this replica's connection to it.
+    pub(in crate::leader) fn list_brokers(&self) -> Vec<(String, Option<Millis>)> {
         let links = self.links.lock().clone();
-        let all = links.iter().flat_map(|links| links.iter());
-        all.filter(|link| link.subscribed_at().is_none()).map(|link| link.url.clone()).collect()
+        links.iter().flat_map(|links| links.iter()).map(|link| (link.url.clone(), link.subscribed_at())).collect()
     }
 
     /// Returns the latest `Pulse` of each device that this replica has heard from.
