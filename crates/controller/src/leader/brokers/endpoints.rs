@@ -1,4 +1,5 @@
-//! The brokers and the stored settings that the replicated state adds to a node's configuration. When they change, the node opens new connections.
+//! The brokers and the stored settings that the replicated state adds to a node's configuration. When they change, the node opens new
+//! connections.
 
 use std::time::Duration;
 
