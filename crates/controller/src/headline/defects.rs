@@ -13,7 +13,10 @@ use brigade_replica::Diagnosis;
 #[strum(serialize_all = "lowercase")]
 pub(crate) enum Link {
     Peers,
+    /// The clients of its API.
     Api,
+    /// The other nodes' APIs.
+    OtherApis,
     Brokers,
     /// The devices, as clients of its broker.
     Devices,
@@ -37,10 +40,11 @@ pub(super) fn list_defects(members: &BTreeMap<NodeId, Member>) -> BTreeSet<(Node
     let mut blamed: BTreeMap<Link, BTreeSet<NodeId>> = BTreeMap::new();
     for (id, Member { diagnosis, .. }) in members {
         let own = |is_faulty: bool| BTreeSet::from_iter(is_faulty.then_some(*id));
+        let apis = find_far_ends(&diagnosis.unreached_apis, &boxes);
         let links = [
             (Link::Peers, find_far_ends(&diagnosis.unreached_peers, &all).unwrap_or_else(|| own(true))),
-            // A node needs no other node's API, so its own end does not matter.
-            (Link::Api, find_far_ends(&diagnosis.unreached_apis, &boxes).unwrap_or_default()),
+            (Link::OtherApis, own(apis.is_none())),
+            (Link::Api, apis.unwrap_or_default()),
             (Link::Brokers, blame_for_brokers(*id, members).into_iter().collect()),
             (Link::Devices, diagnosis.deserted_brokers.iter().filter_map(|url| find_owner(url, members)).collect()),
             (Link::Backend, own(diagnosis.lacks_backend)),
@@ -105,6 +109,7 @@ mod tests {
         assert_eq!(blame(|id, it| it.unreached_brokers.extend(inbound(id).map(url))), [(2, Link::Brokers)]);
         assert_eq!(blame(|id, it| it.unreached_brokers.extend(outbound(id).map(url))), [(2, Link::Brokers)]);
         assert_eq!(blame(|id, it| it.unreached_apis.extend(inbound(id))), [(2, Link::Api)]);
+        assert_eq!(blame(|id, it| it.unreached_apis.extend(outbound(id))), [(2, Link::OtherApis)]);
         assert_eq!(blame(|id, it| it.reaches_printer = Some(id != 2)), [(2, Link::Printer)]);
     }
 

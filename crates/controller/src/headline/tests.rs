@@ -255,6 +255,8 @@ fn each_problem_is_listed_beside_all_others_with_its_cure_and_its_end() {
         cloned_nodes: vec![1],
         differing_files: vec![(2, "bake_ms_max".to_owned())],
         outdated_members: vec![3],
+        defects: vec![(1, defects::Link::Backend), (2, defects::Link::Peers)],
+        stuck_stage: Some("acknowledged".to_owned()),
         ..ReplicaFacts::default()
     };
     let question = Message::new("question.refill").with("ingredient", "cola");
@@ -271,6 +273,7 @@ fn each_problem_is_listed_beside_all_others_with_its_cure_and_its_end() {
         is_draining: true,
         backend_problem: Some(BackendProblem::Silent),
         late_orders: vec!["7".to_owned()],
+        long_wait: Some(Message::new("headline.order_waits").with("order", 7)),
         ..dinner()
     };
     let list_names = |facts: &Facts| {
@@ -282,13 +285,13 @@ fn each_problem_is_listed_beside_all_others_with_its_cure_and_its_end() {
         }
         Vec::from_iter(problems.iter().map(|problem| format!("{}{}", problem.cause, problem.subject))).join(" ")
     };
-    let rest = "menu draining late backend node2 node3 cloned1 configuration2 no_spare old_rules";
-    let asked = "unanswered disk question.refillcola";
+    let rest = "menu draining late backend node2 node3 link1 stage waiting cloned1 configuration2 no_spare old_rules";
+    let asked = "unanswered disk1 question.refillcola";
     assert_eq!(list_names(&facts), format!("ovens cannot_cook {asked} slow_nodes devicerobot2 {rest}"));
     (facts.holds, facts.replica.is_cooking_stuck) = (Some(Vec::new()), true);
     assert_eq!(list_names(&facts), format!("ovens hold no_progress {asked} slow_nodes devicerobot2 {rest}"));
     (facts.has_controller, facts.replica.is_control_lost, facts.is_new) = (false, true, true);
     assert!(list_names(&facts).starts_with(&format!("control hold {asked} setup slow_nodes draining")));
     facts.replica.is_cut_off = true;
-    assert_eq!(list_names(&facts), "control disk node2 node3");
+    assert_eq!(list_names(&facts), "control disk1 node2 node3");
 }

@@ -107,10 +107,10 @@ fn order_that_backend_does_not_acknowledge_is_explained_within_a_minute() {
 
 #[test]
 fn order_in_held_device_is_explained_within_a_minute() {
-    let mut line = Line::new(2, 1, 1, 0);
+    let mut line = Line::new(1, 1, 1, 0);
     let mut watch = StandstillWatch::default();
     line.order("o1", &["plain"]);
-    line.until_state(PizzaState::Baking);
-    line.direct("oven1", Directive::Hold);
+    line.until_state(PizzaState::Prepping);
+    line.direct("b1", Directive::Hold);
     assert_eq!(explain_minute(&mut line, &mut watch), Some(("o1".to_owned(), Hindrance::Hold)));
 }
