@@ -30,7 +30,8 @@ pub(super) type Unreached = BTreeMap<NodeId, Instant>;
 pub(super) async fn follow(inner: Weak<Inner>) {
     while let Some(node) = inner.upgrade().map(RaftNode::of).filter(|node| !node.is_stopped()) {
         let mut others = node.peers();
-        others.remove(&node.node_id());
+        // A node that has yet to join knows only its file. A call would make the others take its ID for that of a former member.
+        others.retain(|id, _| *id != node.node_id() && node.is_member(*id));
         node.contacts().unreached.lock().retain(|id, _| others.contains_key(id));
         task::expect_wait(response_limit(node.options()));
         join_all(others.iter().map(|(id, at)| node.probe_link(*id, at))).await;

@@ -28,7 +28,7 @@ const BARRIERS: [Barrier; 4] =
 
 /// The machines that open the connections of a class.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Opener {
+pub enum Opener {
     /// The faulty node, to any machine, including its own.
     Node,
     Devices,
@@ -39,7 +39,7 @@ enum Opener {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LinkFault {
     pub service: Service,
-    opener: Opener,
+    pub opener: Opener,
     /// True if the barrier is in the way of the packets that the node sends.
     is_outgoing: bool,
     barrier: Barrier,

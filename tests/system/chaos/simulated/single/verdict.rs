@@ -8,7 +8,7 @@ use brigade_machines::Flow;
 use serde_json::Value;
 
 use super::clients::{GUEST_MS, ONLINE_READY, PROBLEMS};
-use super::links::check_coverage;
+use super::links::{Opener, check_coverage};
 use super::records::{Records, Source};
 use super::run::{Injection, Run};
 use super::table::{Fault, Role, Step};
@@ -136,6 +136,8 @@ fn find_naming_ms(records: &Records, Injection { node, began_ms, .. }: Injection
 /// A fault may stay unreported only if the kitchen can't notice it. A node that has ended, or may not lead, has been noticed.
 fn needs_naming(run: &Run, Injection { fault, node, began_ms, has_contradiction, .. }: Injection) -> bool {
     let is_noticeable = match fault {
+        // After an earlier fault, only one device may be on that broker. If it leaves, the fault may be its own.
+        Some(Fault::Link(link)) if link.opener == Opener::Devices && run.injections.len() > 1 => false,
         Some(Fault::Link(link)) => link.is_noticeable(node, &run.list_flows(began_ms)),
         Some(Fault::Setting(_)) | None => has_contradiction,
     };
