@@ -110,14 +110,20 @@ impl BackendConfig {
         if self.mode == Mode::Pull && self.urls.is_empty() {
             faults.push("backend.urls is empty: add at least one, such as http://host:port".to_owned());
         }
-        let wrong = self.urls.iter().filter(|url| reqwest::Url::parse(url).is_err());
-        faults.extend(wrong.map(|url| format!("backend.urls: {url:?} is not a URL: use http://host:port")));
+        let wrong = self
+            .urls
+            .iter()
+            .filter(|url| !reqwest::Url::parse(url).is_ok_and(|url| ["http", "https"].contains(&url.scheme())));
+        faults.extend(wrong.map(|url| format!("backend.urls: {url:?} is not an HTTP URL: use http://host:port")));
         if !(100..=30_000).contains(&self.wait_ms) {
             faults.push(format!("backend.wait_ms is {}: use 100 to 30000", self.wait_ms));
         }
         if self.lease_margin_ms > 600_000 {
             faults.push(format!("backend.lease_margin_ms is {}: use at most 600000", self.lease_margin_ms));
         }
+        let is_empty = self.mode == Mode::Pull && self.read_token().is_ok_and(|token| token.is_empty());
+        faults
+            .extend(is_empty.then(|| "the backend's token is empty: `brigade backend register` prints it".to_owned()));
         faults.extend(self.read_token().err());
         faults.extend(self.dialer().err().map(|error| format!("backend.ca: {error}")));
         faults
@@ -147,6 +153,7 @@ mod tests {
         assert!(both.faults()[0].contains("not both"));
         let unreadable = config("urls = [\"nothing\"]\ntoken_file = \"/no/such\"\nwait_ms = 5");
         assert_eq!(unreadable.faults().len(), 3);
+        assert_eq!(config("urls = [\"ftp://x\"]\ntoken = \" \"").faults().len(), 2);
     }
 
     #[test]

@@ -144,7 +144,9 @@ impl Facts {
         let mut finding = match self.replica.is_any_node_down() {
             true => Finding::warn("node", Message::new("headline.replica")).split(self.replica.list_down_nodes()),
             false => {
-                Finding { messages: Vec::new(), ..Finding::warn("slow_nodes", Message::new("headline.slow_control")) }
+                let summary =
+                    self.replica.describe_stalls().next().unwrap_or_else(|| Message::new("headline.slow_control"));
+                Finding { messages: Vec::new(), ..Finding::warn("slow_nodes", summary) }
             }
         };
         finding.messages.extend(self.replica.describe_nodes());

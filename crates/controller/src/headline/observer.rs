@@ -116,10 +116,13 @@ impl Observer {
         let are_rules_held = self.old_rules.update(!outdated.is_empty() && !is_cut_off, now).exceeds(OLD_RULES_MS, now);
         let stalls = node.list_stalls();
         let is_commit_failing = node.is_commit_failing();
-        let missing_members = node.list_missing_members();
+        let unanswering = node.list_missing_members();
         let delay_ms = node.find_delay().map(|delay| delay.as_millis() as u64);
         let is_delayed = self.delayed.update(delay_ms.is_some(), now).exceeds(DELAYED_MS, now);
         let mut diagnoses = node.list_diagnoses();
+        // A node that still calls this one is running, and only has a faulty link.
+        let missing_members: Vec<NodeId> =
+            unanswering.iter().copied().filter(|id| !diagnoses.contains_key(id)).collect();
         let facts = ReplicaFacts {
             is_cut_off,
             is_control_lost: false,
@@ -137,7 +140,7 @@ impl Observer {
             backend_problem,
             cloned_nodes: Vec::new(),
             differing_files: Vec::new(),
-            is_halted: is_commit_failing || nodes::is_halted(node, &stalls, &missing_members, is_cut_off),
+            is_halted: is_commit_failing || nodes::is_halted(node, &stalls, &unanswering, is_cut_off),
             missing_members,
             stalls,
             delay_ms: delay_ms.filter(|_| is_delayed || node.is_too_slow()),

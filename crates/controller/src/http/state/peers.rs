@@ -1,5 +1,5 @@
 //! The APIs of the other replicas: their addresses, and the client that calls them. It uses the peer port, so that nodes need only one link
-//! to each other.
+//! to each other. The API port is the last resort.
 
 use std::time::Duration;
 
@@ -78,13 +78,14 @@ impl Api {
         mut call: Call<'_>,
     ) -> Result<http::Response<Bytes>, CallError> {
         let client = &self.0.client;
-        let (http, base) = match self.node().find_release(node) {
-            Some(release) if release.starts_with(PREVIOUS_RELEASE) => {
-                // That server closes an idle connection sooner than this client.
+        let (http, base) = if self.can_call_peer_port(node) {
+            (&client.peers, self.sources().peer_dialer.url(&at.peer) + PREFIX)
+        } else {
+            // That server may close an idle connection just as it is reused, and the outcome of a write would then be unknown.
+            if !call.method.is_safe() {
                 call.headers.insert(http::header::CONNECTION, HeaderValue::from_static("close"));
-                (&client.apis, self.sources().dialer.url(&at.api))
             }
-            Some(_) | None => (&client.peers, self.sources().peer_dialer.url(&at.peer) + PREFIX),
+            (&client.apis, self.sources().dialer.url(&at.api))
         };
         let mut request = http::Request::builder().method(call.method).uri(base + call.target);
         // An API without tokens accepts only its own names.
@@ -102,6 +103,12 @@ impl Api {
             Ok(whole.map(|()| body))
         };
         timeout(CALL_TIMEOUT, exchange).await.unwrap_or_else(|late| Err(CallError::Unanswered(late.to_string())))
+    }
+
+    /// A restarted node remembers its leader, but learns that node's release only from its first message.
+    fn can_call_peer_port(&self, node: NodeId) -> bool {
+        self.node().find_release(node).is_some_and(|release| !release.starts_with(PREVIOUS_RELEASE))
+            && !self.node().read_diagnosis().unreached_peers.contains(&node)
     }
 
     /// Returns the routes on the peer port that pass the other replicas' calls to `router`. It checks their tokens as usual.
