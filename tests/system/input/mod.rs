@@ -284,7 +284,7 @@ fn broker_without_needed_feature_is_named_in_log() {
     let _controller = process::Process::start(command, &dir.path().join("log"));
     for (_, feature) in features {
         wait_for(feature, || {
-            std::fs::read_to_string(dir.path().join("log")).ok()?.find(&format!("does not support {feature}"))
+            std::fs::read_to_string(dir.path().join("log")).ok()?.find(&format!("must support {feature}"))
         });
     }
 }

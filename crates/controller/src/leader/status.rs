@@ -57,6 +57,8 @@ pub struct Status {
     pub allowed_rules: Option<Rules>,
     /// The rules to which an admin or head office has told this node to switch.
     pub decided_rules: Option<Rules>,
+    /// Nodes whose files admit other clients than those of most nodes.
+    pub odd_access: Vec<NodeId>,
     /// Nodes that run on two machines at once.
     pub cloned_nodes: Vec<NodeId>,
     /// Nodes whose file differs in a key that must match, each with the first such key.

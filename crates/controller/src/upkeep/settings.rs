@@ -12,6 +12,9 @@ use crate::config::declared::find_key;
 use crate::config::shared::list_inherited;
 use crate::config::stored::name_key;
 
+/// The keys that decide which requests a node admits. The leader checks a forwarded request again.
+const ACCESS_KEYS: [&str; 2] = ["access.admin_token_file", "access.mode"];
+
 impl Upkeep {
     pub(super) async fn follow_settings(&self) {
         self.reread_files().await;
@@ -22,7 +25,11 @@ impl Upkeep {
         let find_first = |(node, keys): (NodeId, Vec<&'static Key>)| {
             Some((node, name_key(keys.into_iter().find(|key| !key.may_differ)?.name).to_owned()))
         };
-        let files: Vec<_> = self.list_differences(&self.list_members()).into_iter().filter_map(find_first).collect();
+        let differences = self.list_differences(&self.list_members());
+        let odd = differences.iter().filter(|(_, keys)| keys.iter().any(|key| ACCESS_KEYS.contains(&key.name)));
+        let odd: Vec<NodeId> = odd.map(|(node, _)| *node).collect();
+        self.status.send_if_modified(|status| std::mem::replace(&mut status.odd_access, odd.clone()) != odd);
+        let files: Vec<_> = differences.into_iter().filter_map(find_first).collect();
         self.status.send_if_modified(|status| std::mem::replace(&mut status.differing_files, files.clone()) != files);
     }
 

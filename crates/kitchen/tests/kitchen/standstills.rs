@@ -109,8 +109,10 @@ fn order_that_backend_does_not_acknowledge_is_explained_within_a_minute() {
 fn order_in_held_device_is_explained_within_a_minute() {
     let mut line = Line::new(1, 1, 1, 0);
     let mut watch = StandstillWatch::default();
-    line.order("o1", &["plain"]);
-    line.until_state(PizzaState::Prepping);
-    line.direct("b1", Directive::Hold);
+    // The pizza must not burn within that minute.
+    line.request(Command::PutRecipe { recipe: Recipe { window_ms: 400_000, ..quick("patient", Gate::None) } });
+    line.order("o1", &["patient"]);
+    line.until_state(PizzaState::Baking);
+    line.direct("oven1", Directive::Hold);
     assert_eq!(explain_minute(&mut line, &mut watch), Some(("o1".to_owned(), Hindrance::Hold)));
 }

@@ -84,7 +84,7 @@ mod tests {
     #[test]
     fn broker_is_deserted_only_if_running_devices_settle_elsewhere_while_it_is_up() {
         assert_eq!(watch(|_| (1, 1), 0, 20), [0].into());
-        assert!(watch(|_| (1, 1), 0, 70).is_empty(), "it is no news any more");
+        assert!(watch(|_| (1, 1), 0, 70).is_empty(), "the departures are too old");
         assert!(watch(|_| (2, 1), 0, 20).is_empty(), "the devices have restarted");
         assert!(watch(|_| (1, 1), 9_500, 20).is_empty(), "the broker has restarted");
         assert!(watch(|second| (1, 1 + second as usize / 3 % 2), 0, 20).is_empty(), "no broker suits them");

@@ -65,6 +65,7 @@ impl Detectors {
             impaired,
             self.is_unheard(shared, hearing.mono).then_some(Trouble::Unheard),
             (is_settled && is_stuck).then_some(Trouble::NoProgress),
+            (is_settled && has_odd_access(shared, shared.options.node)).then_some(Trouble::OddAccess),
             (is_settled && shared.node.space().is_low()).then_some(Trouble::LowDisk),
         ];
         let overdue = LIMITS.into_iter().filter(|(trouble, limit)| shared.node.measure_wait(trouble.stage()) >= *limit);
@@ -75,9 +76,9 @@ impl Detectors {
             let others = list_candidates(shared, &eligible, &diagnoses);
             Some((*trouble, choose_successor(*trouble, &own, in_charge_ms, &others)?))
         });
-        // The disk and the printer have sentences of their own.
-        let stuck =
-            troubles.iter().find(|it| verdict.is_none() && ![Trouble::LowDisk, Trouble::NoPrinter].contains(it));
+        // The file, the disk and the printer have sentences of their own.
+        let explained = [Trouble::OddAccess, Trouble::LowDisk, Trouble::NoPrinter];
+        let stuck = troubles.iter().find(|it| verdict.is_none() && !explained.contains(it));
         shared.node.update_diagnosis(|own| own.stuck_stage = stuck.map(|trouble| trouble.stage().as_str().to_owned()));
         verdict
     }
@@ -145,5 +146,9 @@ fn describe_node(shared: &Shared, report: &HeartbeatReport, diagnoses: &BTreeMap
     let heard = count_heard(&shared.node.kitchen(), |id| report.ages_ms.get(id).copied());
     let diagnosis =
         Diagnosis { is_disk_low: report.storage_low, ..diagnoses.get(&report.node).cloned().unwrap_or_default() };
-    Candidate { node: report.node, heard, diagnosis }
+    Candidate { node: report.node, heard, has_odd_access: has_odd_access(shared, report.node), diagnosis }
+}
+
+fn has_odd_access(shared: &Shared, node: NodeId) -> bool {
+    shared.status.borrow().odd_access.contains(&node)
 }

@@ -15,6 +15,8 @@ const PAUSE_MS_MAX: Millis = 120_000;
 pub enum Trouble {
     /// No other node can call it, and so none can pass an order on.
     Uncallable,
+    /// Its file may make it refuse the orders that the other nodes admit and pass on.
+    OddAccess,
     /// Its disk is too full for new orders.
     LowDisk,
     /// An order waits for the backend's permission to start, although the backend answers.
@@ -37,6 +39,8 @@ pub(in crate::leader) struct Candidate {
     pub node: NodeId,
     /// The number of devices that it hears.
     pub heard: usize,
+    /// True if its file admits other clients than those of most nodes.
+    pub has_odd_access: bool,
     pub diagnosis: Diagnosis,
 }
 
@@ -50,7 +54,8 @@ pub(in crate::leader) fn choose_successor(
     let is_due = |other: &&Candidate| trouble.measure_pause_ms(own, other).is_some_and(|ms| ms <= in_charge_ms);
     let rank = |other: &&Candidate| {
         let Diagnosis { is_disk_low, lacks_backend, .. } = other.diagnosis;
-        (std::cmp::Reverse(other.heard), other.diagnosis.count_failures(trouble.stage()), is_disk_low, lacks_backend)
+        let failures = other.diagnosis.count_failures(trouble.stage());
+        (std::cmp::Reverse(other.heard), failures, other.has_odd_access, is_disk_low, lacks_backend)
     };
     others.iter().filter(is_due).min_by_key(rank).map(|other| other.node)
 }
@@ -58,7 +63,7 @@ pub(in crate::leader) fn choose_successor(
 impl Trouble {
     pub(in crate::leader) fn stage(self) -> Stage {
         match self {
-            Self::Uncallable => Stage::Received,
+            Self::Uncallable | Self::OddAccess => Stage::Received,
             Self::LowDisk => Stage::Stored,
             Self::Unacknowledged => Stage::Acknowledged,
             Self::NoBroker | Self::Deaf | Self::Unheard | Self::NoProgress => Stage::Confirmed,
@@ -79,6 +84,7 @@ impl Trouble {
             Self::Unacknowledged | Self::Unheard | Self::NoProgress => {
                 if failures <= own.diagnosis.count_failures(self.stage()) { 0 } else { failures }
             }
+            Self::OddAccess => all_failures.filter(|_| !other.has_odd_access && !other.diagnosis.is_disk_low)?,
             Self::LowDisk => all_failures.filter(|_| !other.diagnosis.is_disk_low)?,
             Self::NoPrinter => all_failures
                 .filter(|_| other.diagnosis.reaches_printer == Some(true) && !other.diagnosis.is_disk_low)?,
@@ -91,6 +97,7 @@ impl fmt::Display for Trouble {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Uncallable => "the other replicas can't call its peer port",
+            Self::OddAccess => "its file admits other clients than the other replicas' files",
             Self::LowDisk => "its disk is nearly full, and another replica's is not",
             Self::Unacknowledged => "the backend does not let its orders start",
             Self::NoBroker => "it can't reach any broker, but another replica can",
@@ -137,7 +144,7 @@ mod tests {
         let mut nodes = list_nodes();
         nodes[1].diagnosis.is_disk_low = true;
         nodes[2].heard = 7;
-        for trouble in [Trouble::LowDisk, Trouble::Deaf, Trouble::NoPrinter] {
+        for trouble in [Trouble::OddAccess, Trouble::LowDisk, Trouble::Deaf, Trouble::NoPrinter] {
             assert_eq!(hand_over(trouble, 1, &mut nodes), None, "{trouble:?}");
         }
         nodes[2].heard = 8;

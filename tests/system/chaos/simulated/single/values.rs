@@ -1,4 +1,4 @@
-//! Derives other values for a key from the value that it has. The caller tries them in turn, so many may be invalid.
+//! Derives other values for a key from the value that it has. The caller tries them in turn, so any of them may be invalid.
 
 use serde_json::{Value, json};
 
