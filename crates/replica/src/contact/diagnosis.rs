@@ -1,5 +1,5 @@
-//! What each replica has found out about its own links and its disk. Greetings carry it to the others, so that any replica can name a faulty
-//! node, whether that one leads or not. It must never affect votes or leases.
+//! The findings of each replica about its own links and its disk. Greetings carry them to the others, so that any replica can name a faulty
+//! node, whether that one leads or not. They must never affect votes or leases.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

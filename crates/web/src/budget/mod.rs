@@ -41,7 +41,7 @@ pub struct Budget {
     wait: Duration,
 }
 
-/// What a route accepts.
+/// The limits of a route's body.
 #[derive(Clone, Copy, Debug)]
 pub struct Allowance {
     pub bytes_max: usize,
