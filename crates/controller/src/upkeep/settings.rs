@@ -13,7 +13,7 @@ use crate::config::shared::list_inherited;
 use crate::config::stored::name_key;
 
 /// The keys that decide which requests a node admits. The leader checks a forwarded request again.
-const ACCESS_KEYS: [&str; 2] = ["access.admin_token_file", "access.mode"];
+const ACCESS_KEYS: [&str; 3] = ["access.admin_token_file", "access.mode", "access.requests_per_s"];
 
 impl Upkeep {
     pub(super) async fn follow_settings(&self) {
