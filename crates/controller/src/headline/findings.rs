@@ -41,7 +41,7 @@ impl Finding {
         Self { severity: Severity::Alarm, ..Self::warn(cause, summary) }
     }
 
-    /// Returns a warning with one problem and one sentence for each node, or None if there are no nodes.
+    /// Returns a warning in which each named node is one problem. None if `sentences` is empty.
     fn warn_of_nodes(cause: &'static str, sentences: Vec<(NodeId, Message)>) -> Option<Self> {
         let first = Self::warn(cause, sentences.first()?.1.clone());
         let messages = sentences.iter().map(|(_, message)| message.clone()).collect();

@@ -52,7 +52,8 @@ impl RaftNode {
         }
     }
 
-    pub(super) fn list_unreached(&self) -> BTreeSet<NodeId> {
+    /// Returns the members that have failed their latest probe.
+    pub fn list_unreached(&self) -> BTreeSet<NodeId> {
         self.contacts().unreached.lock().keys().copied().collect()
     }
 

@@ -108,7 +108,7 @@ impl Api {
     /// A restarted node remembers its leader, but learns that node's release only from its first message.
     fn can_call_peer_port(&self, node: NodeId) -> bool {
         self.node().find_release(node).is_some_and(|release| !release.starts_with(PREVIOUS_RELEASE))
-            && !self.node().read_diagnosis().unreached_peers.contains(&node)
+            && !self.node().list_unreached().contains(&node)
     }
 
     /// Returns the routes on the peer port that pass the other replicas' calls to `router`. It checks their tokens as usual.

@@ -74,7 +74,7 @@ impl Trouble {
     /// Returns how long the leader must stay before `other` gets the lead. None if `other` is known to fail there too.
     fn measure_pause_ms(self, own: &Candidate, other: &Candidate) -> Option<Millis> {
         let failures = other.diagnosis.count_failures(self.stage());
-        // The cooking goes on meanwhile, so a node that has failed at any stage might make things worse.
+        // A wrong file, a full disk or a lost printer stops no device. A successor that has failed at any stage might.
         let all_failures = (other.heard >= own.heard).then(|| other.diagnosis.failures.values().sum());
         let failures = match self {
             // The other node's present findings outweigh its past.

@@ -1,4 +1,4 @@
-//! Reads what the devices, the printer and the headlines have recorded, while a run goes on.
+//! Reads what the devices, the printer and the headlines have recorded so far.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;

@@ -1,4 +1,4 @@
-//! Judges a run while it goes on, and ends it as soon as the verdict is certain.
+//! Judges a run after each step, and ends it as soon as the verdict is certain.
 
 use std::ops::Range;
 
