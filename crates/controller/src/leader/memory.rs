@@ -16,7 +16,9 @@ pub struct Pulse {
     pub heard_ms: Millis,
     /// Boot ID, which the device chooses at random when it powers up.
     pub boot: u64,
-    /// Index of the broker that delivered the heartbeat. Brokers are numbered in the order in which they are configured.
+    /// The highest sequence number of a heartbeat from this boot.
+    pub seq: u64,
+    /// Index of the broker that delivered that heartbeat. Brokers are numbered in the order in which they are configured.
     pub link: usize,
     /// Revision of the device's state, according to its last heartbeat.
     pub rev: u64,
@@ -39,7 +41,9 @@ impl Pulse {
         let proven = |before: &Self| before.up_ms.saturating_add(heard_ms.saturating_sub(before.heard_ms) * 99 / 100);
         let up_ms = before.map_or(0, proven).max(beat.up_ms);
         let known_ms = before.and_then(|before| before.known_ms);
-        Self { heard_ms, boot: beat.boot, link, rev: beat.rev, will_arrived: false, up_ms, known_ms }
+        // A slow broker still delivers old heartbeats after the device has left it.
+        let (seq, link) = before.filter(|it| it.seq > beat.seq).map_or((beat.seq, link), |it| (it.seq, it.link));
+        Self { heard_ms, boot: beat.boot, seq, link, rev: beat.rev, will_arrived: false, up_ms, known_ms }
     }
 
     /// Returns the device's uptime at the time `mono` (CLOCK_BOOTTIME).

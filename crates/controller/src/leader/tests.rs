@@ -462,6 +462,18 @@ fn state_of_unknown_device_is_not_recorded() {
 }
 
 #[test]
+fn will_message_counts_only_from_broker_of_latest_heartbeat() {
+    let mut scene = Scene::new();
+    let will = Conn { boot: BOOT, n: 2, st: ConnState::Lost };
+    // The second heartbeat is a late one, from a broker that the device has left.
+    for (seq, link, is_gone) in [(7, 1, false), (6, 0, false), (8, 0, true)] {
+        scene.memory.note_pulse(&robot(), &Heartbeat { boot: BOOT, seq, rev: 1, up_ms: 5 }, link, 1_000);
+        scene.read("robot1", Leaf::Conn, &will, false);
+        assert_eq!(scene.memory.pulses[&robot()].will_arrived, is_gone, "after heartbeat {seq}");
+    }
+}
+
+#[test]
 fn will_message_from_older_connection_is_ignored() {
     let mut scene = Scene::new();
     let conn = |n, st| Conn { boot: BOOT, n, st };

@@ -55,7 +55,7 @@ pub fn read(
         }
         Message::State(state) => read_state(kitchen, memory, device, &state, mono),
         Message::Facts(facts) => read_facts(kitchen, memory, device, &facts),
-        Message::Conn(conn) => read_conn(memory, device, &conn),
+        Message::Conn(conn) => read_conn(memory, device, &conn, link),
         Message::Observation(seen) => match observations::read(kitchen, device, &seen) {
             Some(observation) => {
                 MessageAction::Record(Command::RecordObservation { device: device.clone(), observation })
@@ -176,13 +176,16 @@ fn read_facts(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, facts: 
 
 /// Records whether the device is connected. After an offline message or an MQTT last-will message, the device is marked as suspect until
 /// its next heartbeat. A last-will message from an older connection is ignored, because it can arrive after the device has already
-/// reconnected and sent its birth message.
-fn read_conn(memory: &mut Memory, device: &DeviceId, conn: &protocol::Conn) -> MessageAction {
+/// reconnected and sent its birth message. So is the will of a standby connection, which has sent neither that nor a heartbeat.
+fn read_conn(memory: &mut Memory, device: &DeviceId, conn: &protocol::Conn, link: usize) -> MessageAction {
     let known = memory.connections.get(device).copied();
     let is_gone = match conn.st {
         ConnState::Online => false,
         ConnState::Offline => true,
-        ConnState::Lost => known.is_none_or(|k| k == (conn.boot, conn.n)),
+        ConnState::Lost => match known {
+            Some(known) => known == (conn.boot, conn.n),
+            None => memory.pulses.get(device).is_some_and(|pulse| pulse.link == link),
+        },
     };
     if conn.st != ConnState::Lost {
         memory.connections.insert(device.clone(), (conn.boot, conn.n));
