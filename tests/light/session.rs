@@ -156,6 +156,39 @@ async fn devices_disconnect_from_broker_that_has_no_controller() {
 }
 
 #[tokio::test]
+async fn device_follows_leader_that_only_its_standby_announces() {
+    let [first, other] =
+        [0, 1].map(|_| brigade_mqtt::broker::Broker::start(brigade_mqtt::broker::Options::loopback()).unwrap());
+    let mut old = Controller::connect(&first.url(), &kitchen()).await;
+    let mut new = Controller::connect(&other.url(), &kitchen()).await;
+    let (_line, _stop) = start(vec![first.url(), other.url()], &["robot1"]);
+    old.until_known("robot1").await;
+    new.epoch = Epoch::new(1, 20);
+    let leader = Leader { epoch: new.epoch, node: 2, st: LeaderState::Up, brokers: Vec::new() };
+    new.say(&Topic::Leader, &leader.into());
+    // The old leader keeps answering, so the device has no other reason to move.
+    tokio::select! {
+        () = old.until("the end of the test", |_| None) => {}
+        () = new.until_known("robot1") => {}
+    }
+    assert_eq!(new.states["robot1"].fence.epoch, new.epoch);
+}
+
+#[tokio::test]
+async fn standby_displaces_its_own_device_only_once() {
+    for broker in AnyBroker::all() {
+        let alias = brigade_testkit::link::Link::to(broker.url().trim_start_matches("mqtt://")).await;
+        let mut controller = Controller::connect(&broker.url(), &kitchen()).await;
+        let (_line, _stop) = start(vec![broker.url(), format!("mqtt://127.0.0.1:{}", alias.port)], &["robot1"]);
+        let find_later =
+            |c: &Controller| c.conns.get("robot1").filter(|it| it.st == ConnState::Online && it.n > 1).map(|it| it.n);
+        let number = controller.until("a later connection", find_later).await;
+        controller.run_action("robot1", Action::Prep).await;
+        assert_eq!(controller.conns["robot1"].n, number);
+    }
+}
+
+#[tokio::test]
 async fn forgotten_pizza_burns_and_oven_reports_overdue() {
     let broker = AnyBroker::all().remove(0);
     let (line, _stop) = start(vec![broker.url()], &["robot1", "oven1"]);

@@ -42,8 +42,10 @@ impl Brokers {
         self.detour.0.as_ref().or(self.urls.get(self.current)).cloned().unwrap_or_default()
     }
 
-    pub(crate) fn list(&self) -> &[String] {
-        &self.urls
+    /// Returns the brokers that may serve as a standby, beginning after the one in use.
+    pub(crate) fn list_others(&self) -> Vec<&str> {
+        let others = self.urls.iter().cycle().skip(self.current + 1).take(self.urls.len().saturating_sub(1));
+        others.filter(|url| !self.withdrawn.contains(*url)).map(String::as_str).collect()
     }
 
     pub(crate) fn has_alternative(&self) -> bool {
@@ -66,6 +68,12 @@ impl Brokers {
         let is_worth_trying = |n: &usize| self.failures == FAILURES_MAX || !self.withdrawn.contains(&self.urls[*n]);
         self.current = others.find(is_worth_trying).filter(|_| self.detour.0.is_none()).unwrap_or(self.current);
         (BACK_OFF_MS.0 << self.failures).min(BACK_OFF_MS.1)
+    }
+
+    /// Call this after `switch`, if the device uses its standby connection instead.
+    pub(crate) fn select(&mut self, url: &str) {
+        self.current = self.urls.iter().position(|known| known == url).unwrap_or(self.current);
+        self.detour.0 = None;
     }
 
     /// Call this after `switch`. Returns true if the known brokers keep failing. Every second attempt then goes to a suggested one, so

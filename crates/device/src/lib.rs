@@ -20,12 +20,12 @@
 #![warn(unreachable_pub)]
 
 mod brokers;
+mod connection;
 mod directory;
 mod firmware;
-mod machine_check;
 pub mod runtime;
 pub mod session;
-mod succession;
+mod standby;
 mod verifier;
 
 pub use brigade_host::shutdown;

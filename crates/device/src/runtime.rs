@@ -1,4 +1,4 @@
-//! Runs a session over MQTT: connects to a broker, switches to the next one if necessary, publishes messages, and passes the session's
+//! Runs a session over MQTT: connects to two brokers, switches between them if necessary, publishes messages, and passes the session's
 //! outputs to the device.
 //!
 //! This module makes no decisions about tasks. Each device runs in its own Tokio task. Dropping the Tokio task has the same effect as a
@@ -12,14 +12,14 @@ use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
 use super::brokers::Brokers;
+use super::connection::{Connection, wait_for_event};
 use super::directory::Directory;
 use super::firmware::Device;
-use super::machine_check::MachineCheck;
 use super::session::{Output, Session};
-use super::succession::Succession;
+use super::standby::{DISPLACEMENT_MS, SETTLE_MS, Standby};
 use super::verifier::Verifier;
 use brigade_host::clock;
-use brigade_mqtt::{self as mqtt, Client, Event, Publication, Qos, Remedy, Silence};
+use brigade_mqtt::{self as mqtt, Event, Publication, Qos, Remedy, Silence};
 use brigade_net::tls::Dialer;
 use brigade_protocol::signature::{PublicKey, Rejection};
 use brigade_protocol::{Conn, DeviceId, Facts, Id, Leaf, Message, Millis, Topic, device_filters};
@@ -101,20 +101,19 @@ pub trait LinkFaults: Send {
     fn has_watchdog(&self) -> bool;
 }
 
-/// A device, its session and its connection to a broker.
+/// A device, its session and its connections to the brokers.
 pub struct Runtime<D> {
     device: D,
     session: Session,
     options: Options,
-    link: Link,
-    /// When the device began to open its current connection.
-    dialled_at: Millis,
-    /// Set once the connection is subscribed.
+    /// The connection in use.
+    link: Option<Connection>,
+    /// When to dial, if there is none.
+    retry_at: Millis,
+    /// Set once that connection is subscribed.
     silence: Option<Silence>,
-    /// Time that it took to open and subscribe the current connection.
-    connect_ms: Millis,
-    machine_check: MachineCheck,
-    succession: Succession,
+    spare: Option<Connection>,
+    standby: Standby,
     brokers: Brokers,
     requires_tls: bool,
     /// Topics that the device subscribes to.
@@ -123,11 +122,6 @@ pub struct Runtime<D> {
     next_warning_at: Millis,
     directory: Arc<Directory>,
     new_keys: watch::Receiver<Vec<PublicKey>>,
-}
-
-enum Link {
-    Up(Client),
-    Down { retry_at: Millis },
 }
 
 impl<D: Device> Runtime<D> {
@@ -140,9 +134,8 @@ impl<D: Device> Runtime<D> {
         let controller_keys = options.controller_keys.clone();
         let verifier = (!controller_keys.is_empty()).then(|| Verifier::new(controller_keys.clone()));
         let session = Session::new(now, options.boot, Facts { controller_keys, ..device.facts() }, device.status(now));
-        let (link, topics) = (Link::Down { retry_at: now }, device_filters(&options.kitchen, &options.device));
+        let topics = device_filters(&options.kitchen, &options.device);
         let brokers = Brokers::new(options.brokers.clone());
-        let (dialled_at, silence, next_warning_at) = (now, None, 0);
         let directory = Directory::of(&options.kitchen);
         let mut new_keys = directory.controller_keys.subscribe();
         new_keys.mark_changed();
@@ -152,17 +145,16 @@ impl<D: Device> Runtime<D> {
             device,
             session,
             options,
-            link,
-            dialled_at,
-            silence,
-            connect_ms: 0,
-            machine_check: MachineCheck::default(),
-            succession: Succession::default(),
+            link: None,
+            retry_at: now,
+            silence: None,
+            spare: None,
+            standby: Standby::default(),
             brokers,
             requires_tls,
             topics,
             verifier,
-            next_warning_at,
+            next_warning_at: 0,
         }
     }
 
@@ -172,12 +164,13 @@ impl<D: Device> Runtime<D> {
             self.adopt_new_keys();
             self.check_broker();
             self.connect_when_due();
+            self.open_standby_when_due();
             self.step();
             let until = Duration::from_millis(self.next_at().saturating_sub(clock::boottime_ms()));
             tokio::select! {
                 () = stop.cancelled() => break,
-                event = self.link.next() => self.handle_event(event),
-                () = self.machine_check.wait_for_loss() => self.leave_lost_machine(),
+                event = wait_for_event(&mut self.link) => self.handle_event(event),
+                event = wait_for_event(&mut self.spare) => self.handle_standby_event(event),
                 () = tokio::time::sleep(until) => {}
             }
         }
@@ -198,13 +191,19 @@ impl<D: Device> Runtime<D> {
 
     fn connect_when_due(&mut self) {
         let now = clock::boottime_ms();
-        let Link::Down { retry_at } = &self.link else { return };
-        if now < *retry_at {
+        if self.link.is_some() || now < self.retry_at {
             return;
         }
+        if let Some(spare) = self.spare.take() {
+            self.brokers.select(&spare.url);
+            self.link = Some(spare);
+            return self.begin_on_link(now);
+        }
         let will = self.session.next_will();
-        match Client::connect(self.client_options(&will)) {
-            Ok(client) => (self.link, self.dialled_at) = (Link::Up(client), now),
+        let mut options = self.client_options(self.brokers.current(), &will);
+        options.connect_timeout = self.brokers.connect_timeout();
+        match Connection::dial(options, will.n, now) {
+            Ok(connection) => self.link = Some(connection),
             Err(error) => {
                 warn!(device.id = %self.options.device, %error, "Device {} can't connect to its broker", self.options.device);
                 self.switch_broker(now);
@@ -212,26 +211,32 @@ impl<D: Device> Runtime<D> {
         }
     }
 
+    fn open_standby_when_due(&mut self) {
+        let now = clock::boottime_ms();
+        let is_settled = |link: &&Connection| link.subscribed_at.is_some_and(|at| now >= at + SETTLE_MS);
+        let Some(link) = self.link.as_ref().filter(is_settled).filter(|_| self.spare.is_none()) else { return };
+        let Some(url) = self.standby.choose_broker(&link.url, self.brokers.list_others(), now) else { return };
+        let will = self.session.next_standby_will();
+        self.spare = Connection::dial(self.client_options(url.to_owned(), &will), will.n, now).ok();
+        if self.spare.is_none() {
+            self.standby.note_failure(now, now);
+        }
+    }
+
     fn check_broker(&mut self) {
-        let (Link::Up(client), Some(silence)) = (&self.link, &mut self.silence) else { return };
+        let (Some(Connection { client, .. }), Some(silence)) = (&self.link, &mut self.silence) else { return };
         let now = clock::boottime_ms();
         match silence.check(now, client.publisher.count_received()).filter(|_| self.brokers.has_alternative()) {
             // If the queue is full, the next message makes the device switch.
             Some(Remedy::Probe) => {
                 let leases = Topic::Device(self.options.device.clone(), Leaf::Lease).name(&self.options.kitchen);
                 let _ = client.publisher.probe_broker(&leases);
-                self.machine_check = MachineCheck::begin(
-                    &client.publisher,
-                    &self.brokers.current(),
-                    self.brokers.list(),
-                    self.connect_ms,
-                );
             }
             Some(Remedy::Switch) => {
                 info!(device.id = %self.options.device, "Device {} leaves a broker that does not respond", self.options.device);
                 self.switch_broker(now);
             }
-            None if self.brokers.has_alternative() && self.succession.is_overdue(now) => {
+            None if self.standby.find_switch_time().is_some_and(|at| now >= at) => {
                 info!(device.id = %self.options.device, "Device {} leaves a broker that has no new leader", self.options.device);
                 self.switch_broker(now);
             }
@@ -239,18 +244,9 @@ impl<D: Device> Runtime<D> {
         }
     }
 
-    /// Needs no random delay, because each device notices the loss at its own heartbeat.
-    fn leave_lost_machine(&mut self) {
-        info!(device.id = %self.options.device, "Device {} leaves a broker whose machine does not respond", self.options.device);
-        let now = clock::boottime_ms();
-        self.switch_broker(now);
-        self.link = Link::Down { retry_at: now };
-    }
-
-    fn client_options(&self, will: &Conn) -> mqtt::Options {
+    fn client_options(&self, broker: String, will: &Conn) -> mqtt::Options {
         let Options { kitchen, device, password, dialer, .. } = &self.options;
-        let mut options = mqtt::Options::new(self.brokers.current(), format!("{kitchen}.{device}"));
-        options.connect_timeout = self.brokers.connect_timeout();
+        let mut options = mqtt::Options::new(broker, format!("{kitchen}.{device}"));
         options.credentials = password.as_ref().map(|password| (device.to_string(), password.clone()));
         options.dialer = dialer.clone();
         options.will = Some(self.publication(&will.clone().into()));
@@ -267,15 +263,15 @@ impl<D: Device> Runtime<D> {
         match event {
             Some(Event::Connected { .. }) => {}
             Some(Event::Subscribed) => {
-                debug!(device.id = %self.options.device, "Device {} is connected", self.options.device);
-                self.brokers.note_connection(now);
-                self.connect_ms = now - self.dialled_at;
-                self.silence = Some(Silence::new(now, PROBE_AFTER_MS, PROBE_MS + self.connect_ms));
-                let outputs = self.session.connected(now);
-                self.apply(now, outputs);
+                self.link.iter_mut().for_each(|link| link.subscribed_at = Some(now));
+                self.begin_on_link(now);
             }
-            Some(Event::Message(message)) if self.can_receive() => self.receive_message(now, &message),
-            Some(Event::Message(_)) => {}
+            Some(Event::Message(message)) => {
+                if self.receive_message(now, &message, |_| true) == Some(Leaf::Leader) {
+                    self.link.iter_mut().for_each(|it| it.note_announcement(message.payload(), self.session.fence()));
+                    self.compare_epochs(now);
+                }
+            }
             Some(Event::Ended(error @ mqtt::Error::Unfit { .. })) => {
                 if self.take_warning(now) {
                     let (device, broker) = (&self.options.device, self.brokers.current());
@@ -285,31 +281,80 @@ impl<D: Device> Runtime<D> {
             }
             Some(Event::Ended(error)) => {
                 info!(device.id = %self.options.device, %error, "Device {} lost the connection to its broker", self.options.device);
+                if let (Some(link), Some(spare)) = (&self.link, &self.spare)
+                    && (error.is_takeover() || spare.subscribed_at.is_none_or(|at| now < at + DISPLACEMENT_MS))
+                {
+                    self.standby.note_displacement([&link.url, &spare.url], error.is_takeover(), now);
+                }
                 self.switch_broker(now);
             }
             None => self.switch_broker(now),
         }
     }
 
-    fn receive_message(&mut self, now: Millis, message: &mqtt::Message) {
+    fn handle_standby_event(&mut self, event: Option<Event>) {
+        let now = clock::boottime_ms();
+        match event {
+            Some(Event::Connected { .. }) => {}
+            Some(Event::Subscribed) => self.spare.iter_mut().for_each(|spare| spare.subscribed_at = Some(now)),
+            // Any other message is a copy, or was meant for an earlier connection.
+            Some(Event::Message(message)) => {
+                if self.receive_message(now, &message, |leaf| leaf == Leaf::Leader).is_some() {
+                    self.spare.iter_mut().for_each(|it| it.note_announcement(message.payload(), self.session.fence()));
+                    self.compare_epochs(now);
+                }
+            }
+            Some(Event::Ended(_)) | None => {
+                let Some(Connection { url, dialled_at, .. }) = self.spare.take() else { return };
+                debug!(device.id = %self.options.device, ?event, "Device {} has no standby on {url}", self.options.device);
+                self.standby.note_failure(dialled_at, now);
+            }
+        }
+    }
+
+    fn compare_epochs(&mut self, now: Millis) {
+        if let (Some(link), Some(spare)) = (&self.link, &self.spare) {
+            self.standby.note_epochs(link.epoch, spare.epoch, now);
+        }
+    }
+
+    /// Begins to use `link`, if it is subscribed.
+    fn begin_on_link(&mut self, now: Millis) {
+        let Some(Connection { client, number, dialled_at, subscribed_at: Some(at), .. }) = &mut self.link else {
+            return;
+        };
+        debug!(device.id = %self.options.device, "Device {} is connected", self.options.device);
+        self.brokers.note_connection(now);
+        let mut silence = Silence::new(now, PROBE_AFTER_MS, PROBE_MS + *at - *dialled_at);
+        // A standby may have died since its last packet, so that one must not count as a response.
+        silence.check(now, client.publisher.count_received());
+        self.silence = Some(silence);
+        *at = now;
+        self.session.use_connection(*number);
+        let outputs = self.session.connected(now);
+        self.apply(now, outputs);
+    }
+
+    /// Passes a message to the session, and then returns its kind.
+    fn receive_message(&mut self, now: Millis, message: &mqtt::Message, wants: fn(Leaf) -> bool) -> Option<Leaf> {
         let (name, payload) = (message.topic(), message.payload());
         // A broker could deliver a correctly signed message that is intended for another device or kitchen.
         let is_ours = self.topics.iter().any(|topic| topic == name);
-        let Some((_, topic)) = Topic::parse(name).ok().filter(|_| is_ours) else { return };
-        if let Some(verifier) = &mut self.verifier
-            && let Err(rejection) = verifier.check_message(self.session.fence(), name, topic.leaf(), payload)
-        {
-            return self.log_rejection(now, name, rejection);
+        let leaf = Topic::parse(name).ok()?.1.leaf();
+        if !is_ours || !wants(leaf) || !self.can_receive() {
+            return None;
         }
-        if topic.leaf() == Leaf::Lease {
-            self.succession.note_lease();
-        } else if topic.leaf() == Leaf::Leader && !message.is_retained() {
-            self.succession.note_announcement(now, payload, self.session.fence());
+        if let Some(verifier) = &mut self.verifier
+            && let Err(rejection) = verifier.check_message(self.session.fence(), name, leaf, payload)
+        {
+            self.log_rejection(now, name, rejection);
+            return None;
         }
         let answered_before = self.session.answered_at();
-        let mut outputs = self.session.receive_bytes(now, topic.leaf(), message.is_retained(), payload);
+        let mut outputs = self.session.receive_bytes(now, leaf, message.is_retained(), payload);
         outputs.extend(self.session.confirm_resumption(now, answered_before));
         self.apply(now, outputs);
+        Some(leaf)
     }
 
     /// Returns true if a warning may be logged now, and counts it.
@@ -371,7 +416,7 @@ impl<D: Device> Runtime<D> {
     fn publish(&mut self, now: Millis, message: &Message) {
         let copies = self.options.wire.as_mut().map_or(1, |wire| wire.copies(message));
         let publication = self.publication(message);
-        let Link::Up(client) = &self.link else { return };
+        let Some(Connection { client, .. }) = &self.link else { return };
         if let (Message::Heartbeat(_), Some(silence)) = (message, &mut self.silence) {
             silence.expect_response();
         }
@@ -393,13 +438,15 @@ impl<D: Device> Runtime<D> {
         if leaf == Leaf::Obs { publication.expiring(Duration::from_secs(30)) } else { publication }
     }
 
-    /// Closes the connection, and connects to the next broker after a random delay.
+    /// Closes the connection in use, so that the standby takes its place. Without one, the next broker is dialled after a random delay.
     fn switch_broker(&mut self, now: Millis) {
         self.session.disconnected();
         self.silence = None;
-        self.machine_check = MachineCheck::default();
-        self.succession.note_switch(now);
-        self.link = Link::Down { retry_at: now + draw_random() % (self.brokers.switch(now) + 1) };
+        self.standby.note_switch();
+        self.link = None;
+        let delay_ms = draw_random() % (self.brokers.switch(now) + 1);
+        self.spare.take_if(|spare| spare.subscribed_at.is_none());
+        self.retry_at = now + if self.spare.is_some() { 0 } else { delay_ms };
         let mut suggested = self.directory.brokers.borrow().clone();
         suggested.retain(|url| uses_tls(url) || !self.requires_tls);
         if self.brokers.try_suggestions(&suggested) {
@@ -421,12 +468,9 @@ impl<D: Device> Runtime<D> {
 
     fn next_at(&self) -> Millis {
         let now = clock::boottime_ms();
-        let retry_at = match &self.link {
-            Link::Up(_) => None,
-            Link::Down { retry_at } => Some(*retry_at),
-        };
+        let retry_at = self.link.is_none().then_some(self.retry_at);
         let poll_at = self.device.next_poll(now).unwrap_or(now + POLL_MS).min(now + POLL_MS);
-        [self.session.next_deadline(now), retry_at, Some(poll_at)]
+        [self.session.next_deadline(now), retry_at, self.standby.find_switch_time(), Some(poll_at)]
             .into_iter()
             .flatten()
             .min()
@@ -436,21 +480,17 @@ impl<D: Device> Runtime<D> {
 
     async fn publish_goodbye(&mut self) {
         let goodbye = self.publication(&self.session.goodbye_message().into());
-        let link = std::mem::replace(&mut self.link, Link::Down { retry_at: Millis::MAX });
-        if let (Link::Up(client), true) = (link, self.can_receive()) {
-            let _ = client.publisher.publish(goodbye);
-            client.close(CLOSE_TIMEOUT).await;
+        let can_send = self.can_receive();
+        let [link, spare] = [&mut self.link, &mut self.spare].map(|slot| slot.take().filter(|_| can_send));
+        if let Some(link) = &link {
+            let _ = link.client.publisher.publish(goodbye);
         }
-    }
-}
-
-impl Link {
-    /// Waits for the next event on the connection. Never completes if there is no connection.
-    async fn next(&mut self) -> Option<Event> {
-        match self {
-            Self::Up(client) => client.events.next().await,
-            Self::Down { .. } => std::future::pending().await,
-        }
+        let close = |connection: Option<Connection>| async {
+            if let Some(connection) = connection {
+                connection.client.close(CLOSE_TIMEOUT).await;
+            }
+        };
+        tokio::join!(close(link), close(spare.filter(|spare| spare.subscribed_at.is_some())));
     }
 }
 

@@ -47,7 +47,9 @@ pub struct Session {
     boot: u64,
     facts: Facts,
     up_since: Millis,
+    /// The number of the connection in use, and the highest number so far.
     connection: u64,
+    connections: u64,
     is_connected: bool,
     /// Rule 2: the highest epoch seen in any message.
     fence: Epoch,
@@ -89,6 +91,7 @@ impl Session {
             facts,
             up_since: now,
             connection: 0,
+            connections: 0,
             is_connected: false,
             fence: Epoch(0),
             cluster: None,
@@ -115,8 +118,19 @@ impl Session {
 
     /// Returns the MQTT last will for the next connection (rule 1). Call this method once before each connection attempt.
     pub fn next_will(&mut self) -> Conn {
-        self.connection += 1;
-        self.conn(ConnState::Lost)
+        let will = self.next_standby_will();
+        self.use_connection(will.n);
+        will
+    }
+
+    /// Like `next_will`, for a connection that is not used until `use_connection` is called with its `n`.
+    pub(crate) fn next_standby_will(&mut self) -> Conn {
+        self.connections += 1;
+        Conn { n: self.connections, ..self.conn(ConnState::Lost) }
+    }
+
+    pub(crate) fn use_connection(&mut self, number: u64) {
+        self.connection = number;
     }
 
     /// Returns the message to publish before a graceful disconnect.

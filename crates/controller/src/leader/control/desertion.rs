@@ -2,12 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use brigade_kitchen::{DeviceId, Millis};
+use brigade_kitchen::{DeviceId, Epoch, Millis};
 
 use crate::leader::memory::Pulse;
 
 /// Time on one broker after which a device has settled there. Without leases, it moves on sooner.
 const SETTLED_MS: Millis = 5_000;
+/// Time after a change of leader in which a move proves nothing. Devices then take whichever broker brings the news first.
+const FOLLOWING_MS: Millis = 1_000;
 /// Time for which a departure counts. Devices don't return by themselves, so nothing tells when the fault has ended.
 const NEWS_MS: Millis = 60_000;
 
@@ -17,6 +19,8 @@ pub(super) struct Desertion {
     stays: BTreeMap<DeviceId, Stay>,
     /// The index of the broker, and the time.
     departures: BTreeMap<DeviceId, (usize, Millis)>,
+    epoch: Epoch,
+    epoch_seen_at: Millis,
 }
 
 struct Stay {
@@ -43,7 +47,8 @@ impl Desertion {
                 stay.heard_at = pulse.heard_ms;
                 continue;
             }
-            if stay.boot == pulse.boot && was_up && stay.heard_at >= stay.since + SETTLED_MS {
+            let is_following = now < self.epoch_seen_at + FOLLOWING_MS;
+            if stay.boot == pulse.boot && was_up && !is_following && stay.heard_at >= stay.since + SETTLED_MS {
                 self.departures.insert(id.clone(), (stay.link, now));
             } else {
                 // A device that keeps moving has a trouble of its own.
@@ -56,6 +61,12 @@ impl Desertion {
         self.departures.retain(|_, (_, at)| now < *at + NEWS_MS);
         let left = || self.departures.values().map(|(link, _)| *link);
         left().filter(|link| left().filter(|other| other == link).count() >= 2 && !is_used(*link)).collect()
+    }
+
+    pub(super) fn note_epoch(&mut self, epoch: Epoch, now: Millis) {
+        if std::mem::replace(&mut self.epoch, epoch) != epoch {
+            self.epoch_seen_at = now;
+        }
     }
 
     /// Forgets the departures so far, because they have another cause.

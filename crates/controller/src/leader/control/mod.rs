@@ -99,6 +99,7 @@ fn watch_brokers(
     if control == Control::Unknown || contact::is_deposed(node) || !node.list_stalls().is_empty() {
         desertion.excuse();
     }
+    desertion.note_epoch(node.with_kitchen(Kitchen::epoch), now);
     let (urls, subscribed_at): (Vec<_>, Vec<_>) = recorder.list_brokers().into_iter().unzip();
     let deserted = desertion.observe(&recorder.pulses(), &subscribed_at, now);
     let unreached = urls.iter().zip(&subscribed_at).filter(|(_, at)| at.is_none());
