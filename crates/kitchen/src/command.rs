@@ -262,6 +262,9 @@ pub struct NewOrder {
     /// The destination, and the guest's phone number.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub handover: crate::handover::Handover,
+    /// True if the leader has written another entry together with this one. The kitchen then plans once, after that entry.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub is_followed: bool,
 }
 
 impl NewOrder {
@@ -280,6 +283,7 @@ impl NewOrder {
             consent: None,
             shown_conflicts: Default::default(),
             handover: Default::default(),
+            is_followed: false,
         }
     }
 }

@@ -5,8 +5,8 @@
 
 use crate::message::Denial;
 use crate::{
-    Applied, Archive, Entry, Kitchen, Reply, Scratch, backend, devices, journal, leadership, menu, migrate, orders,
-    people, schedule, status, work,
+    Applied, Archive, Command, Entry, Kitchen, Reply, Scratch, backend, devices, journal, leadership, menu, migrate,
+    orders, people, schedule, status, work,
 };
 
 /// Carries out an entry's command.
@@ -27,7 +27,10 @@ pub(crate) fn run_phases(
     work::withdraw_requests(kitchen, held_requests);
     follow_changes(kitchen, entry, archive);
     tidy_archive(kitchen, archive);
-    settle(kitchen);
+    match &entry.command {
+        Command::PlaceOrder(new) if new.is_followed && kitchen.rules().plans_once_per_batch() => await_batch(kitchen),
+        _ => settle(kitchen),
+    }
     orders::allergies::review_allergies(kitchen, archive);
     journal::record_entry(kitchen, entry, before, archive);
     let scratch = std::mem::take(&mut kitchen.scratch);
@@ -46,6 +49,15 @@ fn settle(kitchen: &mut Kitchen) {
         start_new_work(kitchen);
         review_orders(kitchen);
         use_idle_devices(kitchen);
+        tell_staff(kitchen);
+    }
+    status::refresh_status(kitchen);
+}
+
+/// Leaves the work to the batch's last entry. If that entry is lost, the next leader's first one does it. A backup may end here, so the
+/// invariants must hold.
+fn await_batch(kitchen: &mut Kitchen) {
+    if kitchen.in_charge().is_some() {
         tell_staff(kitchen);
     }
     status::refresh_status(kitchen);

@@ -83,6 +83,8 @@ predicates! {
     stores_settings: Self::STORED_SETTINGS,
     /// The retention spares an order that has been assigned again, or opened again.
     spares_repeated_orders: Self(12),
+    /// Orders that are written together are planned together (`NewOrder::is_followed`).
+    plans_once_per_batch: Self(12),
     /// A printer's fault can be a label that waits to be taken, or one that is too short.
     knows_label_faults: Self(12),
 }
@@ -109,6 +111,7 @@ impl Command {
             Self::TakeAssignment(assigned) if assigned.is_restored => Rules::DOUBTS,
             Self::DecideIncident { decision: Decision::Keep | Decision::Remove, .. } => Rules::KEPT_PRECAUTIONS,
             Self::ChangeEnrolment(EnrolmentChange::StoreSettings(_)) => Rules::STORED_SETTINGS,
+            Self::PlaceOrder(new) if new.is_followed => Rules(12),
             Self::FollowRecipe(_) => Rules::FOLLOWED_RECIPES,
             Self::RecordPrinting(PrintStep::Judge(Some(PrinterFault::LabelWaits | PrinterFault::ShortLabel))) => {
                 Rules(12)

@@ -41,6 +41,7 @@ fn entries() -> Vec<LogEntry> {
             ticket: Default::default(),
             ready_wall: None,
             handover: Default::default(),
+            is_followed: false,
         }),
         Command::AddToken {
             new: NewToken {

@@ -12,7 +12,7 @@ use openraft::raft::{WriteOption, WriteResponse};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
-use brigade_kitchen::Entry;
+use brigade_kitchen::{Command, Entry, Rules};
 
 use super::node::Raft;
 use super::types::{Proposal, Types};
@@ -29,11 +29,11 @@ pub(super) struct Group {
 }
 
 impl Group {
-    /// Appends an entry to the log, and waits until it is applied on this node.
-    pub(crate) async fn write(self: &Arc<Self>, raft: &Raft, entry: Arc<Entry>) -> Written {
+    /// Appends an entry to the log, and waits until it is applied on this node. `rules` are the kitchen's, which only ever rise.
+    pub(crate) async fn write(self: &Arc<Self>, raft: &Raft, entry: Arc<Entry>, rules: Rules) -> Written {
         let (done, written) = oneshot::channel();
         if self.join(Proposal(entry), done) {
-            brigade_host::task::spawn_brief(send(self.clone(), raft.clone()));
+            brigade_host::task::spawn_brief(send(self.clone(), raft.clone(), rules));
         }
         written.await.unwrap_or(Err(RaftError::Fatal(Fatal::Stopped)))
     }
@@ -51,10 +51,11 @@ impl Group {
 }
 
 /// Waits until all runnable callers have joined the group, and submits it to openraft. Then sends each caller its result.
-async fn send(group: Arc<Group>, raft: Raft) {
+async fn send(group: Arc<Group>, raft: Raft, rules: Rules) {
     tokio::task::yield_now().await;
     let in_turn = group.hand_over.lock().await;
-    let (proposals, waiting): (Vec<_>, Vec<_>) = group.take().into_iter().unzip();
+    let (mut proposals, waiting): (Vec<_>, Vec<_>) = group.take().into_iter().unzip();
+    mark_followed_orders(&mut proposals, rules);
     // On error, the channels are dropped, which signals to the callers that openraft has stopped.
     let Ok(mut written) = raft.client_write_many(proposals, WriteOption::default()).await else { return };
     drop(in_turn);
@@ -65,14 +66,36 @@ async fn send(group: Arc<Group>, raft: Raft) {
     }
 }
 
+/// Lets the kitchen plan once for the whole group, instead of once for each order.
+fn mark_followed_orders(proposals: &mut [Proposal], rules: Rules) {
+    let Some((_, followed)) = proposals.split_last_mut().filter(|_| rules.plans_once_per_batch()) else { return };
+    for Proposal(entry) in followed {
+        if let Command::PlaceOrder(new) = &mut Arc::make_mut(entry).command {
+            new.is_followed = true;
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use brigade_kitchen::Command;
+    use brigade_kitchen::NewOrder;
 
     fn proposal() -> Proposal {
         let command = Command::Drain { draining: true };
         Proposal(Arc::new(Entry { at: 0, wall: 0, epoch: None, asked: None, command }))
+    }
+
+    #[test]
+    fn last_order_of_group_and_older_rules_are_never_marked() {
+        let list_needs = |rules| {
+            let command = Command::PlaceOrder(NewOrder::new("o1".parse().unwrap(), Vec::new()));
+            let order = || Proposal(Arc::new(Entry { command: command.clone(), ..(*proposal().0).clone() }));
+            let mut group = [order(), proposal(), order()];
+            mark_followed_orders(&mut group, rules);
+            group.map(|proposal| proposal.0.command.since().0)
+        };
+        assert_eq!([Rules(11), Rules(12)].map(list_needs), [[11, 11, 11], [12, 11, 11]]);
     }
 
     #[test]

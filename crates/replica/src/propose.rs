@@ -108,16 +108,21 @@ impl RaftNode {
         // A new kitchen's first entry sets its rules. A second one, from a concurrent call, changes nothing.
         if self.with_kitchen(Kitchen::is_outdated) {
             let command = Command::RaiseRules { to: Rules::OLDEST };
-            self.write_entry(Entry { at: 0, wall: 0, epoch: Some(Epoch(0)), asked: None, command }, limit).await?;
+            self.write_entry(
+                Entry { at: 0, wall: 0, epoch: Some(Epoch(0)), asked: None, command },
+                Rules::OLDEST,
+                limit,
+            )
+            .await?;
         }
         let (needs, rules) = (command.since(), self.with_kitchen(Kitchen::rules));
         if needs > rules && self.is_leading() {
             return Err(ProposeError::RulesTooOld { needs, rules });
         }
-        self.write_entry(Entry { at: 0, wall: 0, epoch, asked, command }, limit).await
+        self.write_entry(Entry { at: 0, wall: 0, epoch, asked, command }, rules, limit).await
     }
 
-    async fn write_entry(&self, entry: Entry, limit: Instant) -> Result<Proposed, ProposeError> {
+    async fn write_entry(&self, entry: Entry, rules: Rules, limit: Instant) -> Result<Proposed, ProposeError> {
         let mut entry = Arc::new(entry);
         let (bytes, bytes_max) = (codec::encoded_len(&entry), Options::COMMAND_BYTES_MAX);
         if bytes > bytes_max {
@@ -126,7 +131,7 @@ impl RaftNode {
         let (mut pause, mut tries) = (Duration::from_millis(RETRY_MS), 0);
         loop {
             self.stamp(&mut entry);
-            let written = timeout_at(limit, self.group().write(self.raft(), entry.clone())).await;
+            let written = timeout_at(limit, self.group().write(self.raft(), entry.clone(), rules)).await;
             let error = match written {
                 Err(_) => return Err(ProposeError::Unknown),
                 Ok(Ok(response)) => return proposed(response.log_id.index, response.response),

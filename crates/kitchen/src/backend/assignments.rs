@@ -94,6 +94,7 @@ pub(crate) fn take_assignment(
         consent: None,
         shown_conflicts: Default::default(),
         handover: assigned.handover.clone(),
+        is_followed: false,
     };
     match orders::admit(kitchen, &new, Source::Backend) {
         Ok(()) => {

@@ -159,6 +159,7 @@ fn orders_start_by_priority_and_then_by_promised_time() {
             ticket: Default::default(),
             ready_wall: None,
             handover: Default::default(),
+            is_followed: false,
         };
         line.request(Command::PlaceOrder(new));
     }

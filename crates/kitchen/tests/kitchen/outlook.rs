@@ -1,7 +1,7 @@
 //! Tests the stored plan, including its explanations and forecasts. The plan must survive a failover and an upgrade from rules version 5.
 
 use brigade_kitchen::recipe::{BURN_PRICE_MAX, NMinusOne};
-use brigade_kitchen::{Command, Gate, Kitchen, OrderStatus, PizzaState, Recipe, Reply, Settings};
+use brigade_kitchen::{Command, Gate, Kitchen, NewOrder, OrderStatus, PizzaState, Recipe, Reply, Settings};
 
 use crate::line::{Line, quick};
 
@@ -29,6 +29,26 @@ fn short_bake_waits_for_rest_of_order_across_failover() {
     let spread_ms = pizzas[0].since.abs_diff(pizzas[1].since);
     assert!(spread_ms < 25_000, "{spread_ms}");
     line.assert_sound();
+}
+
+#[test]
+fn batch_of_orders_is_planned_by_its_last_entry_or_by_next_leader() {
+    for loses_last_entry in [false, true] {
+        let mut line = Line::new(2, 2, 2, 0);
+        for id in ["a", "b"] {
+            let new = NewOrder::new(id.parse().unwrap(), vec!["plain".parse().unwrap()]);
+            line.request(Command::PlaceOrder(NewOrder { is_followed: true, ..new }));
+        }
+        assert_eq!(Vec::from_iter(line.kitchen().pizzas().map(|pizza| pizza.state)), [PizzaState::Queued; 2]);
+        if loses_last_entry {
+            line.take_charge(true);
+        } else {
+            line.order("c", &["plain"]);
+            assert!(line.kitchen().pizzas().any(|pizza| pizza.state == PizzaState::Prepping));
+        }
+        line.until("both are ready", |l| ["a", "b"].map(|id| l.end_of(id)) == [Some(OrderStatus::Ready); 2]);
+        line.assert_sound();
+    }
 }
 
 #[test]

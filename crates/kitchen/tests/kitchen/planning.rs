@@ -28,6 +28,7 @@ fn place(line: &mut Line, id: &str, items: &[&str], promise_ms: u64) -> Reply {
         ticket: Default::default(),
         ready_wall: None,
         handover: Default::default(),
+        is_followed: false,
     };
     line.request(Command::PlaceOrder(new))
 }

@@ -56,6 +56,7 @@ impl Simulation {
             ticket: Default::default(),
             ready_wall: None,
             handover: Default::default(),
+            is_followed: false,
         };
         self.maybe_postpone(&mut new);
         self.orders.push(Placed { new, acknowledged: false });

@@ -73,7 +73,20 @@ fn build_new_order(body: NewOrderBody, id: OrderId, asked: &AuditContext) -> New
     let shown_conflicts = body.accepted_conflicts;
     let accepts = body.accept_allergen_conflicts || !shown_conflicts.is_empty();
     let consent = (accepts && !allergy.is_empty()).then(|| sign_consent(asked));
-    NewOrder { id, items, note, priority, promise_ms, ticket, ready_wall, allergy, consent, shown_conflicts, handover }
+    NewOrder {
+        id,
+        items,
+        note,
+        priority,
+        promise_ms,
+        ticket,
+        ready_wall,
+        allergy,
+        consent,
+        shown_conflicts,
+        handover,
+        is_followed: false,
+    }
 }
 
 pub(in crate::http) fn check_items(items: &[Item], note: &str) -> Result<(), Problem> {
