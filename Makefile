@@ -121,8 +121,8 @@ long-single: $(if $(CHAOS_PROGRAM),deps,release-build) ## Give one simulated nod
 	CHAOS_PROGRAM=$(abspath $(or $(CHAOS_PROGRAM),$(TARGET)/release/brigade)) TABLE_STEP=$(or $(STEP),1) \
 		$(TEST) --test system -- --nocapture every_fault_of_one_node
 
-long-slowness: deps ## Cook on slow simulated nodes at real speed
-	$(TEST) --test system -- --nocapture --ignored slow_nodes_keep
+long-slowness: deps ## Cook on slow simulated nodes at real speed, and for an hour on jittery links
+	$(TEST) --test system -- --nocapture --ignored slow_nodes_keep jittery_links_cause
 
 long-busy: deps ## Cook beside four busy processes, without a restart or an alarm: BUSY_MINUTES=30
 	$(TEST) --test system -- --nocapture --ignored busy_machine_causes

@@ -23,7 +23,7 @@ const LIBRARIES: &[(&str, &[&str])] = &[
     ("rstar", &["crates/backend"]),
     ("rcgen", &["crates/net"]),
     ("time", &["crates/net"]),
-    ("hyper", &["crates/web", "tools/bench"]),
+    ("hyper", &["crates/web", "crates/replica", "tools/bench"]),
     ("rust-embed", &["crates/web"]),
     ("calamine", &["crates/menu", "tools/simulation"]),
     ("rust_xlsxwriter", &["crates/menu"]),

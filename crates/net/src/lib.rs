@@ -13,7 +13,6 @@ pub mod doctor;
 pub mod listener;
 #[cfg(feature = "server")]
 pub mod loopback;
-pub mod presence;
 #[cfg(feature = "server")]
 pub mod probe;
 #[cfg(feature = "server")]

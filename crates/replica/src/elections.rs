@@ -23,6 +23,11 @@ const DOUBLINGS_MAX: u32 = 4;
 /// Longest time for which a leader that has abdicated stays silent, in maximum election timeouts. That is enough for two elections.
 const ABDICATION: u32 = 8;
 
+/// A starved replica would lead no better than a leader whose beats arrive. It waits this many times as long for a heartbeat.
+const STARVED_PATIENCE: u32 = 6;
+/// Time for which a replica counts as starved after it was kept waiting.
+const STARVED_FOR: Duration = Duration::from_secs(30);
+
 /// This replica's recent elections. They are kept only in memory.
 pub(crate) struct Elections {
     timeout_min: Duration,
@@ -42,8 +47,10 @@ struct State {
     refuted_at: Option<Instant>,
     /// How long this process has been running since it last heard the leader. None if it has not heard the current one.
     silence: Option<Duration>,
-    /// When the current leader was last heard.
-    heard_at: Option<Instant>,
+    /// The same since its last beat.
+    beat_silence: Option<Duration>,
+    /// When this process was last kept waiting.
+    starved_at: Option<Instant>,
     /// When this replica, as the leader, asked to be replaced.
     abdicated_at: Option<Instant>,
 }
@@ -67,7 +74,7 @@ impl Elections {
         let (mut state, term) = (self.state.lock(), vote.leader_id.term);
         let failures = state.open.map_or(0, |last| last.failures.saturating_add(u32::from(last.term < term)));
         let open = (!vote.committed).then_some(Election { term, failures, voted_at: now });
-        *state = State { open, ..State::default() };
+        *state = State { open, starved_at: state.starved_at, ..State::default() };
     }
 
     /// Records that this replica has given up the leader's lease, because the leader's process seemed dead.
@@ -80,15 +87,9 @@ impl Elections {
     pub(crate) fn note_leader(&self, now: Instant) {
         let mut state = self.state.lock();
         state.silence = Some(Duration::ZERO);
-        state.heard_at = Some(now);
         if state.alarm_at.is_some_and(|at| now - at > stretch(self.timeout_min)) {
             state.refuted_at = Some(now);
         }
-    }
-
-    /// Returns when the current leader was last heard. None if it has not been heard, or if this replica leads.
-    pub(crate) fn find_last_contact(&self) -> Option<Instant> {
-        self.state.lock().heard_at
     }
 
     /// Returns true if the alarm was false, and the leader's lease would be valid. openraft does not restore a lease within a term.
@@ -96,10 +97,16 @@ impl Elections {
         self.state.lock().refuted_at.is_some_and(|at| now - at <= stretch(self.timeout_max))
     }
 
-    /// Records that this process has been running for `span`.
-    fn note_running(&self, span: Duration) {
-        if let Some(silence) = &mut self.state.lock().silence {
-            *silence += span;
+    pub(crate) fn note_beat(&self) {
+        self.state.lock().beat_silence = Some(Duration::ZERO);
+    }
+
+    /// Records that this process has been running for `span`, and that this has taken `took`.
+    fn note_running(&self, span: Duration, took: Duration, now: Instant) {
+        let State { silence, beat_silence, starved_at, .. } = &mut *self.state.lock();
+        silence.iter_mut().chain(beat_silence).for_each(|silence| *silence += span);
+        if took >= 2 * span {
+            *starved_at = Some(now);
         }
     }
 
@@ -122,12 +129,17 @@ impl Elections {
         let open = self.state.lock().open;
         let is_election_over = open.is_none_or(|election| now - election.voted_at >= self.measure_allowance());
         let is_fit = !self.has_abdicated(now) && !self.is_stalled.load(Relaxed);
-        is_election_over && self.has_missed_leader() && !self.is_leader_alive(now) && is_fit
+        is_election_over && self.has_missed_leader(now) && !self.is_leader_alive(now) && is_fit
     }
 
     /// openraft waits for the maximum and the minimum timeout together, so this delays only a replica that has been paused.
-    fn has_missed_leader(&self) -> bool {
-        let (state, limit) = (self.state.lock(), stretch(self.timeout_max) + stretch(self.timeout_min) / 3);
+    fn has_missed_leader(&self, now: Instant) -> bool {
+        let state = self.state.lock();
+        let mut limit = stretch(self.timeout_max) + stretch(self.timeout_min) / 3;
+        let is_starved = state.starved_at.is_some_and(|at| now - at < STARVED_FOR);
+        if is_starved && state.beat_silence.is_some_and(|since| since < limit) {
+            limit *= STARVED_PATIENCE;
+        }
         state.alarm_at.is_some() || state.silence.is_none_or(|silence| silence >= limit)
     }
 
@@ -146,8 +158,11 @@ impl Elections {
 pub(crate) fn count_running_time(elections: &Arc<Elections>, options: &Options) {
     let (elections, interval) = (Arc::downgrade(elections), Duration::from_millis(options.heartbeat_ms));
     let count = async move {
-        while Weak::upgrade(&elections).map(|elections| elections.note_running(interval)).is_some() {
+        let mut took = interval;
+        while Weak::upgrade(&elections).map(|it| it.note_running(interval, took, Instant::now())).is_some() {
+            let began = Instant::now();
             task::pause(interval).await;
+            took = began.elapsed();
         }
     };
     Task::essential("election-clock", count).spawn();
@@ -158,6 +173,8 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
+
+    const TICK: Duration = Duration::from_millis(50);
 
     fn create_elections() -> (Elections, impl Fn(u64) -> Instant) {
         let began = Instant::now();
@@ -180,10 +197,26 @@ mod tests {
     fn own_pause_is_not_silence_of_leader() {
         let (elections, at) = create_elections();
         elections.note_leader(at(0));
-        elections.note_running(Duration::from_millis(300));
+        elections.note_running(Duration::from_millis(300), Duration::from_secs(5), at(5_000));
         assert!(!elections.may_campaign(at(5_000)));
-        elections.note_running(Duration::from_millis(50));
+        elections.note_running(TICK, TICK, at(5_050));
         assert!(elections.may_campaign(at(5_050)));
+    }
+
+    #[test]
+    fn only_starved_replica_that_hears_beats_waits_longer() {
+        let count_ticks = |(took, hears_beats)| {
+            let (elections, at) = create_elections();
+            elections.note_leader(at(0));
+            (1..).find(|_| {
+                if hears_beats {
+                    elections.note_beat();
+                }
+                elections.note_running(TICK, took, at(0));
+                elections.may_campaign(at(0))
+            })
+        };
+        assert_eq!([(TICK, true), (3 * TICK, false), (3 * TICK, true)].map(count_ticks), [7, 7, 42].map(Some));
     }
 
     #[test]

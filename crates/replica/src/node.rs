@@ -16,6 +16,7 @@ use tokio::sync::{Notify, broadcast, watch};
 
 use brigade_host::task::Task;
 use brigade_kitchen::{Kitchen, Millis, NodeId, Rules};
+use brigade_net::tls::PeerHttp;
 
 use super::clock::{Anchor, SleepGuard};
 use super::contact::{self, Contacts};
@@ -41,8 +42,9 @@ use crate::storage::open::{self, Opened};
 use crate::storage::space;
 use crate::storage::state_machine::StateMachine;
 use crate::storage::store::{ARCHIVE, Store};
+use crate::transport::detector::Detector;
+use crate::transport::leader_watch;
 use crate::transport::network::Network;
-use crate::transport::{crash, lost_machine};
 
 pub(crate) type Raft = openraft::Raft<Types, StateMachine>;
 
@@ -65,6 +67,9 @@ pub(super) struct Inner {
     status: Arc<watch::Sender<Status>>,
     /// Notified when this node rejects a candidate whose log is out of date.
     candidate_rejected: Notify,
+    /// Held during a campaign that does not wait for the election timeout.
+    campaign: tokio::sync::Mutex<()>,
+    detector: Mutex<Detector>,
     sleep: SleepGuard,
     group: Arc<Group>,
     space: space::LastSpaceCheck,
@@ -96,24 +101,22 @@ impl RaftNode {
         let rules = Arc::new(PeerRules::new(options.node_id, options.rules_max));
         let sidelines = Arc::new(Sidelines::load(options.node_id, options.witness, options.data_dir.clone()));
         let contacts = Arc::new(Contacts::default());
-        let network = || {
-            let (contacts, elections) = (contacts.clone(), elections.clone());
-            Network::new(
-                &options,
-                disks.clone(),
-                rules.clone(),
-                sidelines.clone(),
-                replica.clone(),
-                contacts,
-                elections,
-            )
-        };
-        let (network, for_raft) = (network(), network());
-        let raft = Raft::new(options.node_id, config, for_raft, log, state_machine).await.map_err(|e| failed(&e))?;
+        let network = Network::new(
+            &options,
+            disks.clone(),
+            rules.clone(),
+            sidelines.clone(),
+            replica.clone(),
+            contacts,
+            elections,
+        );
+        let raft =
+            Raft::new(options.node_id, config, network.clone(), log, state_machine).await.map_err(|e| failed(&e))?;
         let status = Arc::new(watch::Sender::new(Status::default()));
         Task::essential("raft-status", status::follow(raft.metrics(), status.clone(), fatal.clone())).spawn();
         let (store, writer) = (Mutex::new(Some(store)), Mutex::new(Some(writer)));
         let sleep = SleepGuard::default();
+        let detector = Mutex::new(Detector::new(&options, tokio::time::Instant::now()));
         let inner = Inner {
             options,
             raft,
@@ -127,6 +130,8 @@ impl RaftNode {
             writer,
             status,
             candidate_rejected: Notify::new(),
+            campaign: tokio::sync::Mutex::default(),
+            detector,
             sleep,
             group: Arc::default(),
             space: space::LastSpaceCheck::default(),
@@ -141,8 +146,7 @@ impl RaftNode {
         inner.raft.runtime_config().elect(inner.sidelines.own_status().is_none());
         space::watch(&inner);
         last_resort::watch(&inner);
-        crash::watch(&inner);
-        lost_machine::watch(&inner);
+        leader_watch::watch(&inner);
         scrub::watch(&inner);
         contact::watch(&inner);
         progress::watch::start(&inner);
@@ -155,6 +159,11 @@ impl RaftNode {
 
     pub fn options(&self) -> &Options {
         &self.0.options
+    }
+
+    /// Returns the client for passing requests on to the leader. It already has a connection to the next leader.
+    pub fn forwarding_client(&self) -> &PeerHttp {
+        &self.0.network.forwarding
     }
 
     pub fn node_id(&self) -> NodeId {
@@ -330,6 +339,14 @@ impl RaftNode {
 
     pub(super) fn candidate_rejected(&self) -> &Notify {
         &self.0.candidate_rejected
+    }
+
+    pub(super) fn campaign(&self) -> &tokio::sync::Mutex<()> {
+        &self.0.campaign
+    }
+
+    pub(super) fn lock_detector(&self) -> parking_lot::MutexGuard<'_, Detector> {
+        self.0.detector.lock()
     }
 
     pub(super) fn group(&self) -> &Arc<Group> {

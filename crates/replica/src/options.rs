@@ -116,6 +116,11 @@ impl Options {
         config.validate().map_err(|e| Error::Options(e.to_string()))
     }
 
+    /// Returns the time between the leader's beats, which the failure detector judges. Longer timers thus make it more patient too.
+    pub(crate) fn beat_interval(&self) -> Duration {
+        Duration::from_millis(self.election_min_ms.max(30)) / 10
+    }
+
     /// Returns the shortest timeout for append requests that carry entries. It is shorter than the election timeout.
     pub(crate) fn append_deadline(&self) -> Duration {
         Duration::from_millis(self.election_min_ms * 3 / 4)

@@ -173,7 +173,7 @@ async fn connection(
     // Reject oversized headers with status 431. This limits memory use: a thousand oversized requests consume megabytes rather than
     // gigabytes.
     builder.max_headers(64).max_buf_size(HEAD_BYTES_MAX);
-    let connection = builder.serve_connection(TokioIo::new(stream), service);
+    let connection = builder.serve_connection(TokioIo::new(stream), service).with_upgrades();
     tokio::pin!(connection);
     let result = tokio::select! {
         result = connection.as_mut() => result,

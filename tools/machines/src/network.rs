@@ -16,8 +16,8 @@ use crate::firewall::{Barrier, Port};
 pub struct Link {
     /// A packet takes between one and one and a half times this long.
     pub delay: Duration,
-    /// Share of the packets that are lost. 100 cuts the link.
-    pub loss_pct: u32,
+    /// Share of the packets that are lost. 1,000 cuts the link.
+    pub loss_permille: u32,
     /// A service whose packets are stopped or delayed.
     pub firewall: Option<(Port, Barrier)>,
     /// Larger packets are lost, as with a wrong MTU.
@@ -64,7 +64,9 @@ impl Network {
             Some(Barrier::Silence | Barrier::SizeLimit(_)) => None,
             Some(Barrier::Refusal) => packet.build_reset().map(|reset| (now + link.delay, reset)),
             Some(Barrier::Delay(delay)) => Some((now + link.delay + delay, packet)),
-            None if chance.random_ratio(link.loss_pct, 100) || link.bytes_max.is_some_and(|max| bytes > max) => None,
+            None if chance.random_ratio(link.loss_permille, 1_000) || link.bytes_max.is_some_and(|max| bytes > max) => {
+                None
+            }
             None => {
                 *arrives_at = (now + link.delay * chance.random_range(100..=150) / 100).max(*arrives_at);
                 Some((*arrives_at, packet))

@@ -44,6 +44,9 @@ impl RaftNode {
     async fn probe_link(&self, node: NodeId, at: &Peer) {
         let greeting = Greeting { padding: probe::write_padding(), ..self.write_greeting() };
         let is_reached = self.network().probe(node, at, &greeting, response_limit(self.options())).await;
+        if is_reached && self.leader().is_some_and(|leader| ![node, self.node_id()].contains(&leader.node)) {
+            self.network().prepare_failover(at);
+        }
         let mut unreached = self.contacts().unreached.lock();
         if is_reached {
             unreached.remove(&node);

@@ -1,9 +1,8 @@
 //! Replaces a leader whose process has died, without waiting for its lease to expire.
 //!
-//! Each replica keeps a long-lived request open to the leader. When the leader's process dies, the operating system closes its connections
-//! immediately. The replica then tries to reconnect. If that fails, the leader's process is presumed dead. The replicas then disregard the
-//! leader's lease, and campaign one after another. If the whole machine dies or is cut off, the connections are not closed, and
-//! `lost_machine` raises the alarm instead. The election timeout detects a frozen process.
+//! When the leader's process dies, the operating system closes its connections immediately, and `leader_watch` notices that. The replica
+//! then tries to reconnect. If that fails, the leader's process is presumed dead. The replicas then disregard the leader's lease, and
+//! campaign one after another. `vacancy` raises the same alarm for a leader that has fallen silent.
 //!
 //! A false alarm causes at most one election. If only one replica raises a false alarm, the others do not vote for it as long as they are
 //! in contact with the leader. On that replica, openraft ignores the leader's lease for the rest of the term. `elections` therefore refuses
@@ -13,7 +12,6 @@
 //! `election_min_ms` after the majority's last acknowledgement. To allow for this overlap, the kitchen adds a margin of `election_max_ms`
 //! whenever it uses elapsed time to prove that an attempt is over.
 
-use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use openraft::raft::TransferLeaderRequest;
@@ -21,15 +19,10 @@ use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, timeout};
 
-use brigade_host::task::Task;
 use brigade_kitchen::NodeId;
 
-use super::network::PeerExit;
-use crate::node::{Inner, RaftNode};
+use crate::node::RaftNode;
 use crate::types::{Peer, Vote};
-
-/// Delay before reconnecting to a leader that was unreachable or is shutting down.
-const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
 /// Timeout for connecting to the leader to check whether its process is alive. The connection must then stay open for the same length of
 /// time. A successful connection alone proves nothing: the operating system still accepts connections to a dying process, and closes them a
@@ -46,48 +39,9 @@ const TRY_PAUSE: Duration = Duration::from_millis(10);
 /// Maximum number of election attempts. If all of them fail, the replicas wait for the election timeout.
 const TRIES: u32 = 20;
 
-pub(crate) fn watch(inner: &Arc<Inner>) {
-    let inner = Arc::downgrade(inner);
-    Task::restartable("crash-watch", move || follow(inner.clone())).spawn();
-}
-
-/// Watches the current leader's process, and tries to replace the leader if the process dies. Runs until the replica stops.
-async fn follow(inner: Weak<Inner>) {
-    let Some(mut status) = inner.upgrade().map(|inner| RaftNode::of(inner).watch_status()) else { return };
-    loop {
-        let led_by = status.borrow_and_update().leader.as_ref().map(|leader| leader.node);
-        let exit = tokio::select! {
-            changed = status.wait_for(|now| now.leader.as_ref().map(|l| l.node) != led_by) => match changed {
-                Ok(_) => continue,
-                Err(_) => return,
-            },
-            exit = wait_for_leader_exit(&inner, led_by) => exit,
-        };
-        let Some(node) = inner.upgrade().map(RaftNode::of) else { return };
-        match (exit, led_by) {
-            (Some(peer), Some(leader)) if !accepts(&peer).await => node.replace_dead_leader(leader).await,
-            _ => sleep(RETRY_PAUSE).await,
-        }
-    }
-}
-
-/// Waits until the connection to the leader breaks, and returns the leader's address. Returns None if the leader is shutting down or
-/// unreachable. Never returns if there is no leader, or if this node is the leader.
-async fn wait_for_leader_exit(inner: &Weak<Inner>, leader: Option<NodeId>) -> Option<Peer> {
-    let node = inner.upgrade().map(RaftNode::of)?;
-    let other = leader.filter(|leader| *leader != node.node_id()).and_then(|id| Some((id, node.peers().remove(&id)?)));
-    let Some((leader, peer)) = other else {
-        drop(node);
-        return std::future::pending().await;
-    };
-    let network = node.network().clone();
-    drop(node);
-    (network.wait_for_peer_exit(leader, &peer).await == PeerExit::Broken).then_some(peer)
-}
-
 /// Returns true if the peer accepts a connection and keeps it open. The server never sends anything unprompted, so if a read completes, the
 /// connection must have been closed.
-async fn accepts(peer: &Peer) -> bool {
+pub(super) async fn accepts(peer: &Peer) -> bool {
     match timeout(ALIVE_LIMIT, TcpStream::connect(&peer.peer)).await {
         Ok(Ok(mut connection)) => timeout(ALIVE_LIMIT, connection.read_u8()).await.is_err(),
         Ok(Err(_)) | Err(_) => false,
@@ -111,14 +65,11 @@ impl RaftNode {
 
     /// Does the work of `replace_dead_leader`. Also used for a leader that has given up `vote`, and left a vacancy.
     pub(super) async fn campaign_in_turn(&self, dead: NodeId, vote: Vote, turn: Option<u32>) {
-        self.network().elections().note_alarm(Instant::now());
-        // Expire the dead leader's lease by simulating a leadership transfer. The target is the dead node itself, so the transfer has no
-        // other effect.
-        let _ = self.raft().handle_transfer_leader(TransferLeaderRequest::new(vote, dead, None)).await;
-        let Some(turn) = turn else { return };
-        tokio::select! {
-            () = sleep(TURN_DELAY * turn) => {}
-            () = self.candidate_rejected().notified() => {}
+        self.expire_lease(dead, vote).await;
+        // Several alarms may come at once, and a second campaign would disturb the first.
+        let (Some(turn), Ok(_campaign)) = (turn, self.campaign().try_lock()) else { return };
+        if turn > 0 {
+            let _ = timeout(TURN_DELAY * turn, self.candidate_rejected().notified()).await;
         }
         for _ in 0..TRIES {
             if self.status().leader.is_none_or(|leader| leader.node != dead) {
@@ -131,6 +82,12 @@ impl RaftNode {
             }
             sleep(TRY_PAUSE).await;
         }
+    }
+
+    /// Simulates a leadership transfer. The target is the dead node itself, so the transfer has no other effect.
+    pub(super) async fn expire_lease(&self, dead: NodeId, vote: Vote) {
+        self.network().elections().note_alarm(Instant::now());
+        let _ = self.raft().handle_transfer_leader(TransferLeaderRequest::new(vote, dead, None)).await;
     }
 
     /// Returns this node's position in the campaign order, or None if it is sidelined or not a voter.

@@ -1,8 +1,10 @@
 //! HTTP between the replicas: the client, the server and their messages.
 
+mod beats;
 mod commits;
-pub(crate) mod crash;
-pub(crate) mod lost_machine;
+mod crash;
+pub(crate) mod detector;
+pub(crate) mod leader_watch;
 pub(crate) mod messages;
 pub(crate) mod network;
 pub mod server;

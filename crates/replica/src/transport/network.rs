@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::http::StatusCode;
+use axum::http::header::{CONNECTION, UPGRADE};
 use axum::http::request::Builder as RequestBuilder;
 use futures::Stream;
 use futures::future::BoxFuture;
@@ -20,7 +21,7 @@ use openraft::raft::{
     AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
     VoteRequest, VoteResponse,
 };
-use reqwest::Body;
+use reqwest::{Body, Upgraded};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::time::Instant;
@@ -29,6 +30,7 @@ use tokio_util::io::ReaderStream;
 use brigade_kitchen::{NodeId, Rules};
 use brigade_net::tls::PeerHttp;
 
+use super::beats;
 use super::commits::merge_commits;
 use super::messages::{AppendResponse, Ballot};
 use super::timeout::AdaptiveTimeout;
@@ -45,6 +47,9 @@ use crate::replica::Replica;
 use crate::snapshot::SnapshotFile;
 use crate::types::{Peer, Types, Vote};
 
+/// Time for opening the beats. It covers a handshake over the slowest supported link.
+const OPEN_LIMIT: Duration = Duration::from_secs(5);
+
 /// A factory for the clients that openraft uses, one for each peer. All clones share the same connections.
 #[derive(Clone)]
 pub(crate) struct Network {
@@ -56,6 +61,11 @@ pub(crate) struct Network {
     entries: PeerHttp,
     heartbeats: PeerHttp,
     snapshots: PeerHttp,
+    beats: PeerHttp,
+    /// For this crate's other requests.
+    calls: PeerHttp,
+    /// For the clients' requests that this node passes on.
+    pub(crate) forwarding: PeerHttp,
     disks: Arc<Disks>,
     rules: Arc<PeerRules>,
     sidelines: Arc<Sidelines>,
@@ -84,6 +94,9 @@ impl Network {
             entries: PeerHttp::new(&options.dialer),
             heartbeats: PeerHttp::new(&options.dialer),
             snapshots: PeerHttp::new(&options.dialer),
+            beats: PeerHttp::new(&options.dialer),
+            calls: PeerHttp::new(&options.dialer),
+            forwarding: PeerHttp::new(&options.dialer),
             disks,
             rules,
             sidelines,
@@ -119,6 +132,13 @@ impl Network {
         &self.elections
     }
 
+    /// Opens or renews the connections that a failover needs between two followers. Their TLS handshakes would take longer than all the rest.
+    pub(crate) fn prepare_failover(&self, follower: &Peer) {
+        for pool in [&self.entries, &self.heartbeats, &self.beats, &self.forwarding] {
+            pool.prepare_connection(format!("{}://{}/", self.scheme, follower.peer));
+        }
+    }
+
     /// Sends a greeting to a member, using only the given address.
     pub(crate) async fn greet(
         &self,
@@ -127,13 +147,13 @@ impl Network {
         greeting: &Greeting,
         limit: Duration,
     ) -> Result<Greeting, PeerRequestError> {
-        let client = self.to(target, peer, &self.heartbeats);
+        let client = self.to(target, peer, &self.calls);
         client.send(client.request_at(&peer.peer, wire::GREET), codec::encode(greeting).into(), limit).await
     }
 
     /// Returns true if a replica accepts a greeting. Unlike `greet`, this records nothing about the replica, not even its disk ID.
     pub(crate) async fn probe(&self, target: NodeId, peer: &Peer, greeting: &Greeting, limit: Duration) -> bool {
-        let client = self.to(target, peer, &self.heartbeats);
+        let client = self.to(target, peer, &self.calls);
         let sent = client.client.send(client.request_at(&peer.peer, wire::GREET), codec::encode(greeting).into());
         let answered = async { sent.await.ok()?.error_for_status().ok()?.bytes().await.ok() };
         tokio::time::timeout(limit, answered).await.is_ok_and(|body| body.is_some())
@@ -147,7 +167,7 @@ impl Network {
         path: &str,
         limit: Duration,
     ) -> Result<u64, PeerRequestError> {
-        self.to(target, peer, &self.heartbeats).call(path, &(), limit).await
+        self.to(target, peer, &self.calls).call(path, &(), limit).await
     }
 
     /// Asks a follower whether it is in prompt contact with a majority.
@@ -157,12 +177,21 @@ impl Network {
         peer: &Peer,
         limit: Duration,
     ) -> Result<bool, PeerRequestError> {
-        self.to(target, peer, &self.heartbeats).call(wire::AUDITION, &(), limit).await
+        self.to(target, peer, &self.calls).call(wire::AUDITION, &(), limit).await
     }
 
-    /// Waits until the peer's process exits, or the peer announces that it is shutting down.
-    pub(crate) async fn wait_for_peer_exit(&self, target: NodeId, peer: &Peer) -> PeerExit {
-        self.to(target, peer, &self.heartbeats).wait_for_peer_exit().await
+    /// Opens a connection that carries the peer's beats. The result is None if the peer is unreachable, or refuses.
+    pub(super) fn open_beats(&self, target: NodeId, peer: &Peer) -> impl Future<Output = Option<Upgraded>> + use<> {
+        let client = self.to(target, peer, &self.beats);
+        let request = client.request(wire::BEATS).header(CONNECTION, "upgrade").header(UPGRADE, beats::PROTOCOL);
+        let open = async move { client.client.send(request, Body::default()).await.ok()?.upgrade().await.ok() };
+        async { tokio::time::timeout(OPEN_LIMIT, open).await.ok()? }
+    }
+
+    /// Returns true if the peer suspects `leader`. A peer that does not answer suspects nobody.
+    pub(super) async fn ask_suspicion(&self, target: NodeId, peer: &Peer, leader: NodeId) -> bool {
+        let limit = self.elections.measure_request_limit();
+        self.to(target, peer, &self.calls).call(wire::SUSPICION, &leader, limit).await.unwrap_or(false)
     }
 
     /// Sends a leadership transfer that does not come from openraft.
@@ -173,7 +202,7 @@ impl Network {
         request: TransferLeaderRequest<Types>,
     ) -> Result<TransferLeaderResponse<Types>, PeerRequestError> {
         let limit = self.elections.measure_request_limit();
-        self.to(target, peer, &self.heartbeats).call(wire::TRANSFER, &request, limit).await
+        self.to(target, peer, &self.calls).call(wire::TRANSFER, &request, limit).await
     }
 
     /// Asks a member for a new ticket.
@@ -183,7 +212,7 @@ impl Network {
         peer: &Peer,
         limit: Duration,
     ) -> Result<Standing, PeerRequestError> {
-        self.to(target, peer, &self.heartbeats).call(wire::STANDING, &(), limit).await
+        self.to(target, peer, &self.calls).call(wire::STANDING, &(), limit).await
     }
 
     pub(crate) async fn send_claim(
@@ -193,7 +222,7 @@ impl Network {
         claim: Claim,
         limit: Duration,
     ) -> Result<Answer, PeerRequestError> {
-        self.to(target, peer, &self.heartbeats).call(wire::CLAIM, &claim, limit).await
+        self.to(target, peer, &self.calls).call(wire::CLAIM, &claim, limit).await
     }
 
     /// Turns maintenance on or off for another node. Returns false if the ticket is void.
@@ -205,7 +234,7 @@ impl Network {
         ticket: Ticket,
         limit: Duration,
     ) -> Result<bool, PeerRequestError> {
-        self.to(target, peer, &self.heartbeats).call(wire::TICKETED_MAINTENANCE, &(on, ticket), limit).await
+        self.to(target, peer, &self.calls).call(wire::TICKETED_MAINTENANCE, &(on, ticket), limit).await
     }
 }
 
@@ -256,32 +285,7 @@ pub(crate) enum PeerRequestError {
     Failed(String),
 }
 
-/// How a `wait_for_peer_exit` request ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum PeerExit {
-    /// The connection broke, and the peer had not announced that it was shutting down.
-    Broken,
-    /// The peer is shutting down, or was unreachable.
-    Other,
-}
-
 impl PeerClient {
-    async fn wait_for_peer_exit(&self) -> PeerExit {
-        let Ok(mut response) = self.client.send(self.request(wire::ALIVE), Body::default()).await else {
-            return PeerExit::Other;
-        };
-        if !response.status().is_success() {
-            return PeerExit::Other;
-        }
-        loop {
-            match response.chunk().await {
-                Ok(Some(_)) => {}
-                Ok(None) => return PeerExit::Other,
-                Err(_) => return PeerExit::Broken,
-            }
-        }
-    }
-
     fn request(&self, path: &str) -> RequestBuilder {
         self.request_at(&self.find_address(), path)
     }

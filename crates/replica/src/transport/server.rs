@@ -4,6 +4,7 @@
 //! the request and returns the reason as JSON (`Refused`). The size of each body is limited, and a snapshot is written
 //! to a file as it arrives. openraft makes all decisions.
 
+use std::future::ready;
 use std::io;
 
 use axum::body::{Body, Bytes};
@@ -23,6 +24,7 @@ use tokio_util::sync::CancellationToken;
 
 use brigade_kitchen::Rules;
 
+use super::beats;
 use super::messages::{AppendResponse, Ballot};
 use super::wire::{self, Refused};
 use crate::codec;
@@ -31,8 +33,9 @@ use crate::node::RaftNode;
 use crate::snapshot::SnapshotFile;
 use crate::types::{Types, Vote};
 
-/// Returns the routes for requests from peers. Cancelling `stop` closes the long-lived `alive` responses.
+/// Returns the routes for requests from peers. Cancelling `stop` ends the beats.
 pub fn router(node: RaftNode, stop: CancellationToken) -> Router {
+    let interval = node.options().beat_interval();
     Router::new()
         .route(wire::APPEND, post(append))
         .route(wire::VOTE, post(vote))
@@ -45,7 +48,8 @@ pub fn router(node: RaftNode, stop: CancellationToken) -> Router {
         .route(wire::CLAIM, post(claim))
         .route(wire::GREET, post(greet))
         .route(wire::AUDITION, post(audition))
-        .route(wire::ALIVE, post(move || alive(stop)))
+        .route(wire::SUSPICION, post(suspicion))
+        .route(wire::BEATS, post(move |request| ready(beats::accept(request, interval, stop))))
         .layer(DefaultBodyLimit::max(wire::BODY_BYTES_MAX))
         .route(wire::SNAPSHOT, post(snapshot))
         .layer(middleware::from_fn_with_state(node.clone(), admit))
@@ -185,14 +189,8 @@ async fn pre_vote(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>,
     encoded(response)
 }
 
-/// Returns an empty response body that stays open until this process shuts down. If the process dies, the operating system closes the
-/// connection instead.
-async fn alive(stop: CancellationToken) -> Body {
-    let goodbye = futures::stream::once(async move {
-        stop.cancelled().await;
-        Ok::<_, io::Error>(Bytes::new())
-    });
-    Body::from_stream(goodbye)
+async fn suspicion(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>, Refused> {
+    Ok(codec::encode(&node.suspects(body(&bytes)?)))
 }
 
 async fn transfer(State(node): State<RaftNode>, headers: HeaderMap, bytes: Bytes) -> Result<Vec<u8>, Refused> {

@@ -22,8 +22,10 @@ pub(crate) const GREET: &str = "/raft/greet";
 pub(crate) const AUDITION: &str = "/raft/audition";
 /// Asks for the right to convert the data of an earlier release.
 pub(crate) const CLAIM: &str = "/raft/claim";
-/// Liveness endpoint. The response stays open as long as this process is running, so that the caller notices when the process exits.
-pub(crate) const ALIVE: &str = "/raft/alive";
+/// Turns the connection into a stream of beats.
+pub(crate) const BEATS: &str = "/raft/beats";
+/// Asks a follower whether it misses a leader's beats too.
+pub(crate) const SUSPICION: &str = "/raft/suspicion";
 
 /// The sender's cluster.
 pub(crate) const CLUSTER_HEADER: &str = "x-brigade-cluster";

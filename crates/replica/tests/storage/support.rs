@@ -197,9 +197,9 @@ pub fn with_long_lease(options: &mut Options) {
 }
 
 async fn count_watcher(State(watchers): State<Arc<AtomicU64>>, request: Request, next: Next) -> Response {
-    let is_watching = request.uri().path() == "/raft/alive";
+    let is_watching = request.uri().path() == "/raft/beats";
     let response = next.run(request).await;
-    watchers.fetch_add(u64::from(is_watching && response.status().is_success()), Ordering::Relaxed);
+    watchers.fetch_add(u64::from(is_watching && response.status().is_informational()), Ordering::Relaxed);
     response
 }
 

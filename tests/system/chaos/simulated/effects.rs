@@ -95,11 +95,15 @@ fn find_link(site: &Site, faults: &[&Injected], from: u64, to: u64) -> Link {
     for fault in faults {
         match fault.kind {
             Kind::Loss { partners, direction, pct } if fault.affects_link(partners, direction, from, to) => {
-                link.loss_pct = link.loss_pct.max(pct);
+                link.loss_permille = link.loss_permille.max(10 * pct);
             }
             Kind::Delay { ms } if [from, to].contains(&fault.machine) => link.delay += Duration::from_millis(ms),
             Kind::DelayBetweenBoxes { ms } if fault.affects_link(Partners::Boxes, Direction::Out, from, to) => {
                 link.delay += Duration::from_millis(ms);
+            }
+            Kind::Jitter if fault.affects_link(Partners::Boxes, Direction::Out, from, to) => {
+                link.delay = Duration::from_millis(4);
+                link.loss_permille = link.loss_permille.max(1);
             }
             Kind::LargePacketLoss if fault.affects_link(Partners::Boxes, Direction::Both, from, to) => {
                 link.bytes_max = Some(1_420);

@@ -24,7 +24,7 @@ use rustix::thread::{CpuSet, sched_getaffinity, sched_getcpu, sched_setaffinity}
 
 use crate::chaos::harness::program;
 use partial::{Case, Cut, Service};
-use scenario::{Fault, Kind, Scenario, Site, Target};
+use scenario::{Direction, Fault, Kind, Partners, Scenario, Site, Target};
 use verdict::{Outcome, simulate};
 
 /// As many seeds as take about two minutes of one processor.
@@ -58,18 +58,53 @@ fn every_partial_fault_is_survived_or_reported() {
     });
 }
 
-/// The timeout ends 450 ms after the last heartbeat at the earliest. A frozen process gets all of it, because it may only be busy.
+/// The timeout ends 450 ms after the last heartbeat at the earliest, and a device without a standby needs 550 ms to leave its broker.
 #[test]
-fn only_leader_on_lost_machine_is_replaced_before_election_timeout() {
+fn silent_leader_is_replaced_before_any_timeout() {
     run_on_processors(1, || {
-        for (seed, is_lost) in [(1, false), (2, true), (3, true)] {
+        for seed in [1, 2, 3] {
             let outcome = simulate(seed, &Scenario::draw(seed)).unwrap();
             let began_ms = outcome.injected[0].span_ms.start;
-            let charges = outcome.history.replicas().filter(|(_, f)| matches!(f.deed, ReplicaEvent::TookCharge { .. }));
-            let took_ms = charges.filter_map(|(_, fact)| fact.t_ms.checked_sub(began_ms)).min().unwrap();
-            assert_eq!(took_ms < 380, is_lost, "seed {seed}: a node took charge after {took_ms} ms");
+            let took_ms = list_charges_ms(&outcome).into_iter().find_map(|at_ms| at_ms.checked_sub(began_ms)).unwrap();
+            assert!(took_ms < 120, "seed {seed}: a node took charge after {took_ms} ms");
+            assert!(outcome.waited_ms < 400, "seed {seed}: the failover took {} ms", outcome.waited_ms);
         }
     });
+}
+
+#[test]
+fn only_first_of_repeated_pauses_causes_election() {
+    let pause = |at_ms| Fault { kind: Kind::Pause, target: Target::Leader, span_ms: at_ms..at_ms + 150 };
+    let scenario = Scenario { faults: [2_000, 6_000, 10_000].map(pause).into(), goal: None, ..Scenario::draw(1) };
+    run_on_processors(1, || assert_eq!(list_charges_ms(&simulate(1, &scenario).unwrap()).len(), 2));
+}
+
+#[test]
+fn one_follower_that_misses_beats_causes_no_election() {
+    let kind = Kind::Loss { partners: Partners::Box(1), direction: Direction::Out, pct: 100 };
+    let faults = vec![Fault { kind, target: Target::Leader, span_ms: 2_000..4_000 }];
+    let scenario = Scenario { faults, goal: None, ..Scenario::draw(1) };
+    run_on_processors(1, || assert_eq!(list_charges_ms(&simulate(1, &scenario).unwrap()).len(), 1));
+}
+
+#[test]
+#[ignore = "cooks for an hour of simulated time"]
+fn jittery_links_cause_no_election() {
+    let faults = vec![Fault { kind: Kind::Jitter, target: Target::All, span_ms: 0..3_600_000 }];
+    let scenario = Scenario { faults, goal: None, ..Scenario::draw(1) };
+    run_on_processors(1, || {
+        let outcome = simulate(1, &scenario).unwrap();
+        let pause_ms = output::measure_longest_pause_ms(&outcome.history, &outcome.injected[0].span_ms);
+        assert!(pause_ms < 60_000, "nothing was cooked for {pause_ms} ms");
+        assert_eq!(list_charges_ms(&outcome).len(), 1);
+    });
+}
+
+fn list_charges_ms(outcome: &Outcome) -> Vec<u64> {
+    let charges = outcome.history.replicas().filter(|(_, f)| matches!(f.deed, ReplicaEvent::TookCharge { .. }));
+    let mut times_ms: Vec<u64> = charges.map(|(_, fact)| fact.t_ms).collect();
+    times_ms.sort_unstable();
+    times_ms
 }
 
 /// The delayed leader has sent its last entries only to the witness, which must therefore lead for a moment.

@@ -87,6 +87,8 @@ pub enum Kind {
     DelayBetweenBoxes {
         ms: u64,
     },
+    /// Packets to the other boxes take 4 to 6 ms, and one in a thousand is lost.
+    Jitter,
     /// The box's links to the other boxes lose each packet that is nearly as large as the MTU.
     LargePacketLoss,
     /// If the process ends, it is started again when the fault does.
@@ -155,9 +157,9 @@ enum Disks {
 
 const GOALS: [(&str, Kind, Disks, u64); 9] = [
     ("leader killed", Kind::Kill, Disks::Fast, 500),
-    ("leader frozen", Kind::Pause, Disks::Fast, 2_000),
-    ("leader without power", Kind::PowerCut, Disks::Fast, 2_000),
-    ("leader cut off", ISOLATION, Disks::Fast, 2_000),
+    ("leader frozen", Kind::Pause, Disks::Fast, 500),
+    ("leader without power", Kind::PowerCut, Disks::Fast, 500),
+    ("leader cut off", ISOLATION, Disks::Fast, 500),
     ("leader starved", STARVATION, Disks::Fast, 5_000),
     ("leader loses 20% of packets", LOSSY_LINK, Disks::Fast, 5_000),
     ("leader killed, 40 ms syncs", Kind::Kill, Disks::SlowAfterInit(40), 3_000),

@@ -64,8 +64,10 @@ pub(super) async fn wait_until_hopeless(api: &Api, leader: NodeId, repeatable: O
         () = api.node().wait_until_superseded(leader) => {}
         () = wait_for_relay(api) => {}
     }
-    // A leader that has handed over may be about to respond.
-    sleep(RETRY_PAUSE).await;
+    // A leader that has handed over may be about to respond, unlike one that has fallen silent.
+    if !api.node().suspects(leader) {
+        sleep(RETRY_PAUSE).await;
+    }
     // Some requests, such as a transfer, replace the leader themselves, and are answered afterwards.
     while repeatable.is_none() && is_responding(api, leader).await {}
 }

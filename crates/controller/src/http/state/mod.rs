@@ -113,7 +113,7 @@ impl Api {
         (config, upkeep): (Option<Arc<Config>>, Option<Arc<Upkeep>>),
     ) -> Self {
         let api = Self(Arc::new(Inner {
-            client: peers::Client::new(&sources.peer_dialer, &sources.dialer),
+            client: peers::Client::new(&sources.dialer),
             gate: access::Gate::new(sources.access.requests_per_s, sources.access.failures_per_min),
             sources,
             config,

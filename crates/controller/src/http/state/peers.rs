@@ -34,14 +34,13 @@ const PERMIT_WAIT: Duration = Duration::from_secs(1);
 const PREVIOUS_RELEASE: &str = "0.6.";
 
 pub(in crate::http) struct Client {
-    peers: PeerHttp,
     apis: PeerHttp,
     calls: Semaphore,
 }
 
 impl Client {
-    pub(super) fn new(peer_dialer: &Dialer, dialer: &Dialer) -> Self {
-        Self { peers: PeerHttp::new(peer_dialer), apis: PeerHttp::new(dialer), calls: Semaphore::new(CALLS_MAX) }
+    pub(super) fn new(dialer: &Dialer) -> Self {
+        Self { apis: PeerHttp::new(dialer), calls: Semaphore::new(CALLS_MAX) }
     }
 }
 
@@ -79,7 +78,7 @@ impl Api {
     ) -> Result<http::Response<Bytes>, CallError> {
         let client = &self.0.client;
         let (http, base) = if self.can_call_peer_port(node) {
-            (&client.peers, self.sources().peer_dialer.url(&at.peer) + PREFIX)
+            (self.node().forwarding_client(), self.sources().peer_dialer.url(&at.peer) + PREFIX)
         } else {
             // That server may close an idle connection just as it is reused, and the outcome of a write would then be unknown.
             if !call.method.is_safe() {
