@@ -255,7 +255,7 @@ async fn find_orders(session: &Session, words: &str) -> Result<Value, Failure> {
     let mut found = Vec::new();
     let mut cursor = String::new();
     loop {
-        let page = session.client.get(&format!("/v1/orders?search={}{cursor}", escape(words))).await?;
+        let page = session.client.get(&format!("/v1/orders?limit=500&search={}{cursor}", escape(words))).await?;
         found.extend(page["items"].as_array().into_iter().flatten().cloned());
         match page["next"].as_str() {
             Some(next) => cursor = format!("&cursor={}", escape(next)),
