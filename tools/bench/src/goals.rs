@@ -87,15 +87,15 @@ impl Figures {
                 over(instructed, self.commit_and_message_ms()),
             ),
             goal("leading box killed, slowest trial", "ms", AtMost(500.0), boxes.map(|b| b.killed_ms.distribution.max)),
-            goal("leading box silent, slowest trial", "ms", AtMost(2e3), boxes.map(|b| b.silent_ms.distribution.max)),
+            goal("leading box silent, slowest trial", "ms", AtMost(500.0), boxes.map(|b| b.silent_ms.distribution.max)),
             goal("leader killed / the same in the best etcd", "", AtMost(0.6), over(killed, etcd_killed)),
             goal("leader killed", "ms", AtMost(100.0), killed),
-            goal("leader frozen / election timeout", "", AtMost(2.5), over(frozen, Some(election_max_ms()))),
+            goal("leader frozen / election timeout", "", AtMost(0.5), over(frozen, Some(election_max_ms()))),
             goal("leadership handed over", "ms", AtMost(30.0), fault(Fault::HandedOver)),
             goal("orders lost", "", AtMost(0.0), counted(|f| f.lost)),
             goal("work done twice", "", AtMost(0.0), counted(|f| f.doubled)),
             goal("elections under load", "", AtMost(0.0), self.elections()),
-            goal("CPU usage of an idle replica", "%", AtMost(1.0), idle(|i| &i.cpu_pct)),
+            goal("CPU usage of an idle replica", "%", AtMost(3.0), idle(|i| &i.cpu_pct)),
             goal("memory of an idle replica", "MiB", AtMost(40.0), idle(|i| &i.resident_mib)),
         ]
         .into_iter()

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Result;
+use futures::future::try_join_all;
 use serde::Serialize;
 
 use super::kitchen::ProbedKitchen;
@@ -21,26 +22,34 @@ pub(crate) struct Elections {
     busy_per_processor: usize,
     span_s: u64,
     brigade: u64,
-    etcd: u64,
-    best_etcd: u64,
+    /// The name and the count of each tuning.
+    etcd: Vec<(&'static str, u64)>,
 }
 
-/// All three clusters run at the same time, so they meet the same load.
 pub(crate) async fn measure(span: Duration) -> Result<Vec<Elections>> {
-    let mut kitchen = ProbedKitchen::open(Hosts::on_loopback()?).await?;
-    let etcd = start_etcd(Hosts::on_loopback()?, Tuning::Default).await?;
-    let best_etcd = start_etcd(Hosts::on_loopback()?, Tuning::Best).await?;
-    kitchen.prepare().await?;
-    let read_terms = async || tokio::try_join!(kitchen.read_term(), etcd.read_term(), best_etcd.read_term());
     let mut counts = Vec::new();
     for busy_per_processor in LOADS {
-        let before = read_terms().await?;
-        keep_busy(busy_per_processor * std::thread::available_parallelism()?.get(), span).await?;
-        let after = read_terms().await?;
-        let [brigade, etcd, best_etcd] = [after.0 - before.0, after.1 - before.1, after.2 - before.2];
-        counts.push(Elections { busy_per_processor, span_s: span.as_secs(), brigade, etcd, best_etcd });
+        counts.push(count_elections(busy_per_processor, span).await?);
     }
     Ok(counts)
+}
+
+/// All clusters run at the same time, so they meet the same load. They are new, so that the kitchen has learned nothing from an earlier one.
+async fn count_elections(busy_per_processor: usize, span: Duration) -> Result<Elections> {
+    let mut clusters = Vec::new();
+    for tuning in Tuning::ALL {
+        clusters.push(start_etcd(Hosts::on_loopback()?, tuning).await?);
+    }
+    let mut kitchen = ProbedKitchen::open(Hosts::on_loopback()?).await?;
+    kitchen.prepare().await?;
+    let read_terms =
+        async || tokio::try_join!(kitchen.read_term(), try_join_all(clusters.iter().map(Cluster::read_term)));
+    let before = read_terms().await?;
+    keep_busy(busy_per_processor * std::thread::available_parallelism()?.get(), span).await?;
+    let after = read_terms().await?;
+    let terms = after.1.iter().zip(before.1).map(|(after, before)| after - before);
+    let etcd = Tuning::ALL.map(Tuning::name).into_iter().zip(terms).collect();
+    Ok(Elections { busy_per_processor, span_s: span.as_secs(), brigade: after.0 - before.0, etcd })
 }
 
 async fn keep_busy(processes: usize, span: Duration) -> Result<()> {
@@ -52,10 +61,11 @@ async fn keep_busy(processes: usize, span: Duration) -> Result<()> {
 
 impl Elections {
     pub(crate) fn print(&self) {
-        let Self { busy_per_processor, span_s, brigade, etcd, best_etcd } = self;
-        println!(
-            "  Elections in {span_s} s beside {busy_per_processor} busy processes for each processor: \
-             Brigade {brigade}, etcd {etcd}, best etcd {best_etcd}"
+        let Self { busy_per_processor, span_s, brigade, etcd } = self;
+        print!(
+            "  Elections in {span_s} s beside {busy_per_processor} busy processes for each processor: Brigade {brigade}"
         );
+        etcd.iter().for_each(|(name, count)| print!("; {name}: {count}"));
+        println!();
     }
 }

@@ -1,4 +1,4 @@
-//! Measures each row of the table of failover times (docs/develop/reliability.md) with real processes. A kitchen and two etcd clusters get the
+//! Measures each row of the table of failover times (docs/develop/reliability.md) with real processes. A kitchen and three etcd clusters get the
 //! same faults, side by side.
 
 pub(super) mod busy;
@@ -9,6 +9,7 @@ mod trial;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use futures::future::try_join_all;
 use serde::Serialize;
 
 use super::Spread;
@@ -32,14 +33,14 @@ struct Case {
 
 const CASES: [Case; 9] = [
     Case { name: "killed", fault: Fault::Kill, sync_delays_ms: [0, 0], goal_ms: 500 },
-    Case { name: "frozen", fault: Fault::Freeze, sync_delays_ms: [0, 0], goal_ms: 2_000 },
+    Case { name: "frozen", fault: Fault::Freeze, sync_delays_ms: [0, 0], goal_ms: 500 },
     Case { name: "starved", fault: Fault::Starve, sync_delays_ms: [0, 0], goal_ms: 5_000 },
     Case { name: "loses 20% of packets", fault: Fault::Loss, sync_delays_ms: [0, 0], goal_ms: 5_000 },
     Case { name: "killed, 40 ms syncs", fault: Fault::Kill, sync_delays_ms: [0, 40], goal_ms: 3_000 },
     Case { name: "killed, 200 ms after init", fault: Fault::Kill, sync_delays_ms: [0, 200], goal_ms: 15_000 },
     Case { name: "killed, 200 ms since init", fault: Fault::Kill, sync_delays_ms: [200, 200], goal_ms: 15_000 },
     Case { name: "leader without brokers", fault: Fault::NoBrokers, sync_delays_ms: [0, 0], goal_ms: 5_000 },
-    Case { name: "without power or cable", fault: Fault::Cut, sync_delays_ms: [0, 0], goal_ms: 2_000 },
+    Case { name: "without power or cable", fault: Fault::Cut, sync_delays_ms: [0, 0], goal_ms: 500 },
 ];
 
 #[derive(Debug, Serialize)]
@@ -50,9 +51,8 @@ struct Comparison {
     fault: &'static str,
     goal_ms: u64,
     brigade: Trials,
-    /// None if etcd has no such fault.
-    etcd: Option<Trials>,
-    best_etcd: Option<Trials>,
+    /// The name and the trials of each tuning. Empty if etcd has no such fault.
+    etcd: Vec<(&'static str, Trials)>,
 }
 
 #[derive(Debug, Serialize)]
@@ -76,22 +76,19 @@ pub(super) async fn measure(trials: u32, rows: &[u8]) -> Result<Figures> {
 }
 
 async fn compare(case: Case, count: u32) -> Result<Comparison> {
-    let (brigade, etcd, best_etcd) = tokio::try_join!(
+    let tunings = Tuning::ALL.into_iter().filter(|_| case.fault != Fault::NoBrokers);
+    let (brigade, etcd) = tokio::try_join!(
         async { run_trials(ProbedKitchen::open(prepare_hosts(case).await?).await?, case, count).await },
-        measure_etcd(case, count, Tuning::Default),
-        measure_etcd(case, count, Tuning::Best),
+        try_join_all(tunings.map(|tuning| measure_etcd(case, count, tuning))),
     )
     .context(case.name)?;
-    let comparison = Comparison { fault: case.name, goal_ms: case.goal_ms, brigade, etcd, best_etcd };
+    let comparison = Comparison { fault: case.name, goal_ms: case.goal_ms, brigade, etcd };
     super::print_timestamped(&comparison.to_string());
     Ok(comparison)
 }
 
-async fn measure_etcd(case: Case, count: u32, tuning: Tuning) -> Result<Option<Trials>> {
-    if case.fault == Fault::NoBrokers {
-        return Ok(None);
-    }
-    run_trials(start_etcd(prepare_hosts(case).await?, tuning).await?, case, count).await.map(Some)
+async fn measure_etcd(case: Case, count: u32, tuning: Tuning) -> Result<(&'static str, Trials)> {
+    Ok((tuning.name(), run_trials(start_etcd(prepare_hosts(case).await?, tuning).await?, case, count).await?))
 }
 
 async fn start_etcd(hosts: Hosts, tuning: Tuning) -> Result<Members> {
@@ -133,10 +130,21 @@ impl Figures {
 
 impl std::fmt::Display for Comparison {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let order_ms = self.brigade.write_ms.distribution.p50;
-        write!(f, "{}, goal {}\n    Brigade   {}; next order {order_ms:.0}", self.fault, self.goal_ms, self.brigade)?;
-        self.etcd.iter().try_for_each(|etcd| write!(f, "\n    etcd      {etcd}"))?;
-        self.best_etcd.iter().try_for_each(|etcd| write!(f, "\n    best etcd {etcd}"))
+        let super::Distribution { p50, max, .. } = self.brigade.write_ms.distribution;
+        write!(f, "{}, goal {}", self.fault, self.goal_ms)?;
+        write!(
+            f,
+            "
+    {:15} {}; next order {p50:.0}, at most {max:.0}",
+            "Brigade", self.brigade
+        )?;
+        self.etcd.iter().try_for_each(|(name, trials)| {
+            write!(
+                f,
+                "
+    {name:15} {trials}"
+            )
+        })
     }
 }
 

@@ -11,6 +11,9 @@ use crate::hosts::Hosts;
 /// Interval at which the surviving hosts are asked whether they lead, and at which a failed request is repeated.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
+/// Shortest power cut. The kitchen would take a briefer one for a pause of the leader, and become more patient in the next trials.
+const CUT_MIN: Duration = Duration::from_secs(1);
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Fault {
     Kill,
@@ -77,6 +80,9 @@ pub(super) async fn run_trial(
     };
     if ended.is_none() {
         cluster.explain_failure().await?;
+    }
+    if fault == Fault::Cut {
+        sleep(CUT_MIN.saturating_sub(began.elapsed())).await;
     }
     match fault {
         Fault::Cut | Fault::Loss => cluster.hosts().set_loss(leader, 0).await?,

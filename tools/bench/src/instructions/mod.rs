@@ -88,10 +88,10 @@ fn count_workload(name: &str, profiles: &Path) -> Result<u64> {
     valgrind.current_dir(profiles).args([
         "--quiet",
         "--tool=callgrind",
-        "--toggle-collect=*instructions::count_inside",
+        "--toggle-collect=brigade_bench::instructions::count_inside::<*",
     ]);
     // This stops the count again. A leader computes as many forecasts as the clock allows.
-    valgrind.arg("--toggle-collect=brigade_controller::forecasts::Forecasts::list");
+    valgrind.arg("--toggle-collect=<brigade_controller::forecasts::Forecasts>::list");
     valgrind.arg(format!("--callgrind-out-file={file}")).arg(std::env::current_exe()?).args(["workload", name]);
     let done = valgrind.output().context("start valgrind, which must be installed")?;
     ensure!(done.status.success(), "{name} failed ({}) {}", done.status, String::from_utf8_lossy(&done.stderr));

@@ -26,7 +26,6 @@ use super::grpc::GrpcClient;
 use super::{Rival, VALUE, version};
 
 const PUT: &str = "/v3/kv/put";
-const SHORT_TIMERS: [&str; 3] = ["--heartbeat-interval=30", "--election-timeout=150", "--pre-vote"];
 /// Maximum time for an election.
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// Interval at which a new put request is sent to each surviving member after the leader has been killed. The requests run concurrently, so
@@ -39,8 +38,31 @@ pub(crate) const CATCH_UP: Duration = Duration::from_secs(2);
 pub(crate) enum Tuning {
     /// Election timers of a second, and puts through the gateway that converts JSON to gRPC.
     Default,
-    /// Election timers as short as Brigade's, and puts over gRPC.
+    /// Election timers as short as a busy machine allows, and puts over gRPC.
     Best,
+    /// Like `Best`, with timers so short that a busy machine causes elections.
+    Hasty,
+}
+
+impl Tuning {
+    /// The tunings that `faults` and `busy` compare.
+    pub(crate) const ALL: [Self; 3] = [Self::Default, Self::Best, Self::Hasty];
+
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Default => "etcd's defaults",
+            Self::Best => "etcd 30/150 ms",
+            Self::Hasty => "etcd 10/50 ms",
+        }
+    }
+
+    fn list_options(self) -> &'static [&'static str] {
+        match self {
+            Self::Default => &[],
+            Self::Best => &["--heartbeat-interval=30", "--election-timeout=150", "--pre-vote"],
+            Self::Hasty => &["--heartbeat-interval=10", "--election-timeout=50", "--pre-vote"],
+        }
+    }
 }
 
 /// Measures etcd, or returns the reason why it can't be measured.
@@ -57,7 +79,9 @@ pub(super) async fn measure(tuning: Tuning, span: Duration, trials: u32) -> Resu
             Tuning::Default => {
                 load::run(try_join_all((0..count).map(|n| PutClient::open(leader, n))).await?, span).await?
             }
-            Tuning::Best => load::run(try_join_all((0..count).map(|_| GrpcClient::open(leader))).await?, span).await?,
+            Tuning::Best | Tuning::Hasty => {
+                load::run(try_join_all((0..count).map(|_| GrpcClient::open(leader))).await?, span).await?
+            }
         });
     }
     process::end(std::mem::take(&mut members.children)).await?;
@@ -119,7 +143,7 @@ impl Members {
             ["--initial-advertise-peer-urls", &own],
             ["--initial-cluster", &cluster],
         ];
-        let timers = SHORT_TIMERS.into_iter().filter(|_| self.tuning == Tuning::Best);
+        let timers = self.tuning.list_options().iter().copied();
         let args: Vec<String> = args.into_iter().flatten().chain(timers).map(str::to_owned).collect();
         self.hosts.start(member, &self.program, &args, &log(self.dir.path(), member))
     }
