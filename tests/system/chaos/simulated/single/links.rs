@@ -88,6 +88,17 @@ impl LinkFault {
         rule.is_some_and(|(port, barrier)| port == flow.port && barrier.affects(flow.bytes))
     }
 
+    /// Returns true if the barrier stops only the large packets from a node's broker to the devices. They hit one device at a time.
+    pub fn meets_single_devices(self) -> bool {
+        self.opener == Opener::Devices && self.is_outgoing && matches!(self.barrier, Barrier::SizeLimit(_))
+    }
+
+    /// Returns true if the barrier stops only the large packets from other nodes to a node's broker. Only a leader sends those.
+    pub fn meets_only_other_leader(self) -> bool {
+        let is_to_broker = (self.service, self.opener) == (Service::Mqtt, Opener::Others) && !self.is_outgoing;
+        is_to_broker && matches!(self.barrier, Barrier::SizeLimit(_))
+    }
+
     /// Returns true if the barrier has met a packet of the kitchen. The test's own requests for the faulty node's headline don't count.
     pub fn is_noticeable(self, node: u64, flows: &[Flow]) -> bool {
         let is_own =

@@ -134,10 +134,15 @@ fn find_naming_ms(records: &Records, Injection { node, began_ms, .. }: Injection
 }
 
 /// A fault may stay unreported only if the kitchen can't notice it. A node that has ended, or may not lead, has been noticed.
-fn needs_naming(run: &Run, Injection { fault, node, began_ms, has_contradiction, .. }: Injection) -> bool {
+fn needs_naming(run: &Run, Injection { fault, node, began_ms, complete_ms, has_contradiction, .. }: Injection) -> bool {
     let is_noticeable = match fault {
         // After an earlier fault, only one device may be on that broker. If it leaves, the fault may be its own.
         Some(Fault::Link(link)) if link.opener == Opener::Devices && run.injections.len() > 1 => false,
+        Some(Fault::Link(link)) if link.meets_single_devices() => false,
+        // A leader that hands over closes its connections, and so never learns that its last instruction was stuck.
+        Some(Fault::Link(link)) if link.meets_only_other_leader() => {
+            link.is_noticeable(node, &run.list_flows(complete_ms + UNDER_WAY_MS))
+        }
         Some(Fault::Link(link)) => link.is_noticeable(node, &run.list_flows(began_ms)),
         Some(Fault::Setting(_)) | None => has_contradiction,
     };
