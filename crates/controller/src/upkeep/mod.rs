@@ -6,11 +6,12 @@
 pub(crate) mod alerts;
 pub(crate) mod backups;
 mod comparison;
+mod given;
 mod problems;
 mod settings;
 pub(crate) mod upgrade;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
@@ -53,6 +54,7 @@ pub(crate) struct Upkeep {
     http: PeerHttp,
     status: Arc<watch::Sender<Status>>,
     settings: Mutex<NodeSettings>,
+    given: Mutex<given::Given>,
     backups: watch::Sender<BackupStatus>,
     request: Arc<AtomicU64>,
     /// The last report of each other node, with its time (CLOCK_BOOTTIME). The copy of a node that has gone still counts.
@@ -69,6 +71,8 @@ pub(crate) struct Report {
     /// True if its newest backup is older than two intervals.
     pub is_backup_overdue: bool,
     pub settings: NodeSettings,
+    /// The keys whose value in this node's file the kitchen has once taken.
+    pub given_keys: BTreeSet<String>,
     /// False for the previous release, which omits `comparison::NEW_KEYS`.
     pub has_all_keys: bool,
     /// The result of the last exchange with the main backend, if the node is in charge and has tried one.
@@ -97,6 +101,7 @@ impl Upkeep {
         Arc::new(Self {
             upgrade: upgrade::State::load(&config.data_dir),
             settings: Mutex::new(config.list_shared_settings()),
+            given: Mutex::new(given::Given::load(&config.data_dir)),
             http: PeerHttp::new(&dialer),
             node,
             config,
@@ -152,6 +157,8 @@ impl Upkeep {
 
     fn write_report(&self) -> Report {
         let backups = self.config.backup.as_ref().map(|_| self.backups.borrow().clone());
+        let settings = self.settings.lock().clone();
+        let given_keys = self.given.lock().list_keys(&settings);
         let status = self.status.borrow();
         let tried = status.backend.as_ref().filter(|_| status.in_charge);
         Report {
@@ -160,7 +167,8 @@ impl Upkeep {
                 .and_then(|status| status.newest.as_ref())
                 .is_some_and(|newest| self.is_overdue(newest)),
             backups,
-            settings: self.settings.lock().clone(),
+            settings,
+            given_keys,
             has_all_keys: true,
             upgrade: self.upgrade.write_report(),
             backend: tried.map(|backend| backend.error.clone().map_or(Ok(()), Err)),

@@ -22,6 +22,7 @@ impl Upkeep {
             self.note_files().await;
             self.store_first_values().await;
         }
+        self.note_given_values();
         let find_first = |(node, keys): (NodeId, Vec<&'static Key>)| {
             Some((node, name_key(keys.into_iter().find(|key| !key.may_differ)?.name).to_owned()))
         };
@@ -51,6 +52,14 @@ impl Upkeep {
             let stored = self.config.select_stored();
             let settings = tokio::task::spawn_blocking(move || stored.list_settings()).await.unwrap_or_default();
             self.settings.lock().extend(settings);
+        }
+    }
+
+    fn note_given_values(&self) {
+        let read_final = |k: &Kitchen| k.rules().stores_settings().then(|| k.enrolment().list_stored_settings());
+        if let Some(stored) = self.node.with_kitchen(read_final).filter(|_| self.config.enrolment.is_some()) {
+            let own = self.settings.lock().clone();
+            self.given.lock().note(&own, &stored);
         }
     }
 

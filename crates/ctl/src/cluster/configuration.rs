@@ -49,7 +49,10 @@ pub async fn run(session: &Session, action: Configuration, out: Out<'_>) -> Resu
     };
     let answer = session.client.send(Method::PATCH, PATH, json!(ConfigurationBody { values })).await?;
     session.print(out, &answer, |view: &ConfigurationView| {
-        format!("{}\nIf a node's file has an old value, remove it there, and restart that node.\n", show_values(view))
+        format!(
+            "{}\nIf the headline now names a node's file, remove the key there, and restart that node.\n",
+            show_values(view)
+        )
     })
 }
 

@@ -69,6 +69,7 @@ pub(super) fn list_differences(kitchen: &Kitchen, members: &[Member]) -> BTreeMa
     let mut differences: BTreeMap<NodeId, Vec<&Key>> = BTreeMap::new();
     for key in DECLARED.iter().filter(|key| key.scope != Scope::Local && key.name != RULES_MAX) {
         let reporting = members.iter().filter(|member| member.report.has_all_keys || !NEW_KEYS.contains(&key.name));
+        let reporting = reporting.filter(|member| !member.report.given_keys.contains(key.name));
         let values: Vec<_> = reporting.map(|member| (member.node, member.report.settings.get(key.name))).collect();
         let stored = stored.get(key.name);
         let Some(right) = stored.map(|text| is_value(text).then_some(text)).or_else(|| find_usual(key, &values)) else {
