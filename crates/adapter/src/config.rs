@@ -11,7 +11,7 @@ use toml::{Spanned, Table};
 use super::Error;
 use super::declarations::{self, Declarations};
 use brigade_line_file::{DeviceLine, Line};
-use brigade_protocol::{Action, DeviceId, DeviceKind, Millis};
+use brigade_protocol::{Action, DeviceId, DeviceKind, Leaf, Millis, Topic};
 
 /// The devices of one adapter process.
 pub struct Cell {
@@ -105,7 +105,9 @@ impl Cell {
         let (is_oven, is_robot) = (device.kind == DeviceKind::Oven, device.kind.is_robot());
         let forms = [exec, lines, http].into_iter().flatten().count();
         let has_blank = [exec, lines, stop, status].into_iter().flatten().any(|command| command.trim().is_empty());
+        let heartbeats = Topic::Device(device.id.clone(), Leaf::Hb).name(&self.line.kitchen);
         let mistakes = [
+            (Topic::parse(&heartbeats).is_err(), "this name is reserved for the protocol's topics: use another"),
             (device.kind == DeviceKind::Human, "use `brigade human` for a person"),
             (forms > 1 || (forms == 0 && !is_oven), "specify exactly one of --exec, --lines and --http"),
             (has_blank, "a command is empty"),

@@ -7,9 +7,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::sync::mpsc;
-use tokio::time::{interval, sleep};
+use tokio::time::{Instant, interval, sleep, sleep_until, timeout_at};
 
 use super::Cell;
 use super::discovery::subscribe;
@@ -24,6 +24,8 @@ use brigade_protocol::{DeviceKind, Id, Lane, TaskStart};
 /// further reports are dropped.
 const QUEUE_MAX: usize = 64;
 const LOOK_INTERVAL: Duration = Duration::from_millis(100);
+/// Time after which a broker that brings no answer is left. Its node may be frozen, and the simulated oven must not miss a pizza.
+const SILENCE: Duration = Duration::from_secs(1);
 
 #[derive(Clone)]
 pub(super) struct World {
@@ -38,7 +40,8 @@ pub(super) struct Link<'a> {
     dialer: &'a Dialer,
     world: World,
     queue: mpsc::Receiver<ForeignFact>,
-    unacknowledged: Option<ForeignFact>,
+    /// The message has an ID, because a frozen broker may still deliver it after it has been sent again.
+    unacknowledged: Option<Value>,
 }
 
 impl World {
@@ -90,18 +93,21 @@ impl Link<'_> {
         let topic = |leaf: &str| format!("brigade-sim/v1/{kitchen}/{leaf}");
         let mut client = subscribe(broker, self.dialer, topic("places")).ok()?;
         let (mut looks, mut has_world) = (interval(LOOK_INTERVAL), false);
+        let mut deadline = Instant::now() + SILENCE;
         loop {
             tokio::select! {
+                () = sleep_until(deadline) => return None,
                 _ = looks.tick() => drop(client.publisher.publish(Publication::new(topic("look"), "{}", Qos::AtMostOnce))),
-                fact = self.queue.recv(), if self.unacknowledged.is_none() => self.unacknowledged = fact,
+                fact = self.queue.recv(), if self.unacknowledged.is_none() => self.unacknowledged = fact.map(write_message),
                 event = client.events.next() => if let Event::Message(message) = event? {
                     self.apply_places(&serde_json::from_slice(message.payload()).ok()?);
                     has_world = true;
+                    deadline = Instant::now() + SILENCE;
                 },
             }
             if let Some(fact) = self.unacknowledged.as_ref().filter(|_| has_world) {
-                let publication = Publication::new(topic("world"), json!(fact).to_string(), Qos::AtLeastOnce);
-                client.publisher.publish_acknowledged(publication).await.ok()?;
+                let publication = Publication::new(topic("world"), fact.to_string(), Qos::AtLeastOnce);
+                timeout_at(deadline, client.publisher.publish_acknowledged(publication)).await.ok()?.ok()?;
                 self.unacknowledged = None;
             }
         }
@@ -119,4 +125,10 @@ impl Link<'_> {
             self.world.empty_gripper(lane);
         }
     }
+}
+
+fn write_message(fact: ForeignFact) -> Value {
+    let mut message = json!(fact);
+    message["id"] = rand::random::<u64>().into();
+    message
 }

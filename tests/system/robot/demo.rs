@@ -64,3 +64,30 @@ fn custom_oven_bakes_pizza_from_simulated_robots() {
     kitchen.order("a");
     kitchen.wait_until_ready("a");
 }
+
+#[test]
+fn simulated_oven_sees_pizzas_after_its_connections_have_fallen_silent() {
+    let kitchen = Kitchen::open().with_devices();
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let link = runtime.block_on(brigade_testkit::link::Link::to(kitchen.node.broker.trim_start_matches("mqtt://")));
+    let mut oven = brigade(&["robot", "--kind", "oven", "--simulated", "--broker"]);
+    oven.arg(format!("mqtt://127.0.0.1:{}", link.port)).env("XDG_STATE_HOME", kitchen.dir.path());
+    let _oven = Process::start(oven, &kitchen.dir.path().join("oven.log"));
+    wait_for("the oven to find the kitchen", || (kitchen.devices().len() == 12).then_some(()));
+    for oven in ["oven1", "oven2", "oven3", "oven4"] {
+        assert_eq!(run(brigade(&["ctl", "--api", &kitchen.api(), "devices", "drain", oven])).code(), 0);
+    }
+    link.silence();
+    kitchen.order("a");
+    kitchen.wait_until_ready("a");
+}
+
+#[test]
+fn reserved_name_is_refused() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut oven =
+        brigade(&["robot", "--kind", "oven", "--kitchen", "k1", "--name", "all", "--broker", "mqtt://127.0.0.1:1"]);
+    oven.env("XDG_STATE_HOME", dir.path());
+    let refused = run(oven);
+    assert!(refused.code() != 0 && refused.stderr.contains("is reserved"), "{}", refused.stderr);
+}

@@ -119,7 +119,10 @@ async fn listen(world: &World, mut client: Client) {
             ));
             continue;
         }
+        // A message with an `id` counts only once, even if it arrives through two brokers.
+        let id = serde_json::from_slice::<serde_json::Value>(message.payload()).ok().and_then(|it| it["id"].as_u64());
         match serde_json::from_slice::<ForeignFact>(message.payload()) {
+            Ok(_) if id.is_some_and(|id| !world.foreign_ids.lock().insert(id)) => {}
             Ok(fact) => fact.apply_to(world),
             Err(error) => tracing::warn!(%error, "Ignored an invalid message from a foreign robot"),
         }

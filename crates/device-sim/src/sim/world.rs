@@ -108,13 +108,15 @@ impl Contents {
 pub struct World {
     contents: Mutex<Contents>,
     pub(super) arms: Mutex<Arms>,
+    /// The IDs of the messages from foreign robots so far.
+    pub(super) foreign_ids: Mutex<std::collections::HashSet<u64>>,
     record: Record,
 }
 
 impl World {
     /// Creates an empty world.
     pub fn new(record: Record) -> Self {
-        Self { contents: Mutex::default(), arms: Mutex::default(), record }
+        Self { contents: Mutex::default(), arms: Mutex::default(), foreign_ids: Mutex::default(), record }
     }
 
     pub fn record(&self) -> &Record {
