@@ -224,7 +224,7 @@ impl<D: Device> Runtime<D> {
     }
 
     fn check_broker(&mut self) {
-        let (Some(Connection { client, .. }), Some(silence)) = (&self.link, &mut self.silence) else { return };
+        let (Some(Connection { client, url, .. }), Some(silence)) = (&self.link, &mut self.silence) else { return };
         let now = clock::boottime_ms();
         match silence.check(now, client.publisher.count_received()).filter(|_| self.brokers.has_alternative()) {
             // If the queue is full, the next message makes the device switch.
@@ -233,11 +233,11 @@ impl<D: Device> Runtime<D> {
                 let _ = client.publisher.probe_broker(&leases);
             }
             Some(Remedy::Switch) => {
-                info!(device.id = %self.options.device, "Device {} leaves a broker that does not respond", self.options.device);
+                info!(device.id = %self.options.device, "Device {} leaves {url}, which does not respond", self.options.device);
                 self.switch_broker(now);
             }
             None if self.standby.find_switch_time().is_some_and(|at| now >= at) => {
-                info!(device.id = %self.options.device, "Device {} leaves a broker that has no new leader", self.options.device);
+                info!(device.id = %self.options.device, "Device {} leaves {url}, because its standby has heard the new leader first", self.options.device);
                 self.switch_broker(now);
             }
             Some(_) | None => {}
@@ -284,6 +284,8 @@ impl<D: Device> Runtime<D> {
                 if let (Some(link), Some(spare)) = (&self.link, &self.spare)
                     && (error.is_takeover() || spare.subscribed_at.is_none_or(|at| now < at + DISPLACEMENT_MS))
                 {
+                    let device = &self.options.device;
+                    info!(device.id = %device, "Device {device} stops using {} and {} together, because they may be one broker", link.url, spare.url);
                     self.standby.note_displacement([&link.url, &spare.url], error.is_takeover(), now);
                 }
                 self.switch_broker(now);

@@ -142,7 +142,7 @@ pub async fn run(
             {
                 Ok(tenure) => tenure,
                 Err((error, kept)) => {
-                    warn!(%error, "This node is the leader but could not take charge. It will try again");
+                    warn!(%error, "This node could not take charge. It will try again if it is still the leader");
                     connections = kept;
                     tokio::time::sleep(RETRY).await;
                     continue;
