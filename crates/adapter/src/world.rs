@@ -24,7 +24,7 @@ use brigade_protocol::{DeviceKind, Id, Lane, TaskStart};
 /// further reports are dropped.
 const QUEUE_MAX: usize = 64;
 const LOOK_INTERVAL: Duration = Duration::from_millis(100);
-/// Time after which a broker that brings no answer is left. Its node may be frozen, and the simulated oven must not miss a pizza.
+/// The adapter leaves a broker after this long without an answer. The broker's node may be frozen, and the simulated oven must not miss a pizza.
 const SILENCE: Duration = Duration::from_secs(1);
 
 #[derive(Clone)]

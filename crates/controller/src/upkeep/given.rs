@@ -1,6 +1,8 @@
-//! Remembers which values in this node's file the kitchen has taken. A command may replace them later, and nobody has then made a mistake.
+//! Records the first values that this node's file has given to the kitchen. `comparison` does not report those as differences, even after
+//! `ctl config set` has replaced them.
 //!
-//! This concerns only files that `init` or `join` has written. A restore writes those anew, whereas it takes any other file's old values.
+//! Only files from `init` or `join` get this exemption, because a restore writes them anew. A restore would reuse the outdated values in a
+//! handwritten file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -20,7 +22,7 @@ pub(super) struct Given {
 }
 
 impl Given {
-    /// A missing or damaged file only makes the headline name an old value.
+    /// If the record is missing or damaged, the headline reports replaced values as differences.
     pub(super) fn load(data_dir: &Path) -> Self {
         let path = data_dir.join(FILE);
         let digests = serde_json::from_slice(&std::fs::read(&path).unwrap_or_default()).unwrap_or_default();

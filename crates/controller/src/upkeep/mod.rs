@@ -71,7 +71,7 @@ pub(crate) struct Report {
     /// True if its newest backup is older than two intervals.
     pub is_backup_overdue: bool,
     pub settings: NodeSettings,
-    /// The keys whose value in this node's file the kitchen has once taken.
+    /// The keys for which this node's file still has the first value that it gave to the kitchen.
     pub given_keys: BTreeSet<String>,
     /// False for the previous release, which omits `comparison::NEW_KEYS`.
     pub has_all_keys: bool,
