@@ -103,7 +103,7 @@ fn compare_details(old: &Recipe, new: &Recipe) -> Vec<Change> {
     let all = [("", [old, new].map(Recipe::state_allergens))].into_iter().chain(of_options);
     let show = |statement: Statement| Statement::new(statement.allergens, statement.details, false).to_string();
     let mut changes = Vec::new();
-    for (part, [before, after]) in all {
+    for (part, [before, after]) in all.filter(|(_, [before, after])| before != after) {
         let lost = format_tags(&(&before.list_free() & &after.unknown));
         let gained = format_tags(&(&after.list_free() & &before.unknown));
         changes.extend((lost != gained).then(|| [part.to_owned(), FREE_OF.to_owned(), lost, gained]));

@@ -102,6 +102,9 @@ fn share_choices(dishes: BTreeMap<String, Fields>) -> MenuDocument {
 }
 
 fn find_common_fields(all: &[&Fields]) -> Fields {
+    if let Some(first) = all.first().filter(|first| all.iter().all(|fields| fields == *first)) {
+        return (*first).clone();
+    }
     let names: BTreeSet<&String> = all.iter().flat_map(|fields| fields.keys()).collect();
     let find = |name: &String| {
         let text = find_commonest(all.iter().map(|fields| fields.get(name).map(Value::to_string)))??;

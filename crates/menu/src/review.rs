@@ -42,11 +42,12 @@ impl Review {
     }
 
     pub(crate) fn check(mut self, present: &Menu) -> Self {
-        let oversized =
-            measure_dishes(&self.document).find(|(_, bytes)| *bytes > DISH_BYTES_MAX).map(|(id, _)| id.clone());
+        let sizes = Vec::from_iter(measure_dishes(&self.document));
+        let oversized = sizes.iter().find(|(_, bytes)| *bytes > DISH_BYTES_MAX).map(|(id, _)| (*id).clone());
+        let total_bytes: usize = sizes.iter().map(|(_, bytes)| bytes).sum();
         if self.document.dishes.len() > DISHES_MAX {
             self.errors.push(Message::new("import.too_many_dishes").with("max", DISHES_MAX).into());
-        } else if measure_recipes(&self.document) > RECIPES_BYTES_MAX {
+        } else if total_bytes > RECIPES_BYTES_MAX {
             self.errors.push(Message::new("import.menu_too_large").with("max", RECIPES_BYTES_MAX >> 20).into());
         } else if let Some(id) = oversized {
             let why = format!("it is larger than {} KiB", DISH_BYTES_MAX >> 10);
