@@ -136,7 +136,8 @@ async fn directory_from_before_restore_is_rejected() {
 async fn kitchen_is_restored_from_single_surviving_data_directory() {
     let (dir, mut old) = (tempfile::tempdir().unwrap(), kitchen().await);
     for n in 0..50 {
-        propose(&old, place(&format!("late-{n}"))).await;
+        // A proposal needs only a majority, and the survivor might not be part of it.
+        old.wait_until_applied(propose(&old, place(&format!("late-{n}"))).await).await;
     }
     old.stop_all().await;
     let (left, copy) = (old.dir(2), dir.path().join("copy"));
