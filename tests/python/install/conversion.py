@@ -155,7 +155,10 @@ def any_majority_converts_every_acknowledged_order(network):
 def killed_conversion_succeeds_when_repeated(network):
     """Each round kills all nodes a little later than the last, until they have finished."""
     boxes, folder = unpack(network, OLDEST_RULES - 1)
-    for delay_ms in itertools.count(20, 20):
+    delay_ms = 0
+    while True:
+        # The slower the machine, the longer each phase of a start. Equal steps would need hundreds of rounds there.
+        delay_ms += max(20, delay_ms // 25)
         nodes = [start(box) for box in boxes]
         time.sleep(delay_ms / 1000)
         assert all(node.is_running for node in nodes)
