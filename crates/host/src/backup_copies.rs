@@ -26,6 +26,9 @@ const TIME_LIMIT: Duration = Duration::from_secs(3_600);
 /// Backups by name, with the time at which each was written, in milliseconds since 1970.
 type Backups = BTreeMap<String, u64>;
 
+/// Writes the backup at the first path to the second one, in the form in which it may leave this machine.
+pub type Seal = Arc<dyn Fn(&Path, &Path) -> io::Result<()> + Send + Sync>;
+
 /// The backups of one server. Several servers may share a directory. Clones share the results of `run`.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -35,10 +38,6 @@ pub struct Copies {
     affixes: [String; 2],
     failures: Arc<Mutex<Failures>>,
 }
-
-// Release 0.4.0 had these traits, which the mutex does not pass on.
-impl std::panic::UnwindSafe for Copies {}
-impl std::panic::RefUnwindSafe for Copies {}
 
 /// The attempts that have failed since the last success.
 #[derive(Debug, Default)]
@@ -92,7 +91,7 @@ impl Copies {
     }
 
     /// Copies each backup once, until this future is dropped. Without a command, it only publishes the metric.
-    pub async fn run(self, command: Option<String>) {
+    pub async fn run(self, command: Option<String>, seal: Seal) {
         loop {
             // The backups may be on a network disk that hangs.
             let own = self.clone();
@@ -102,7 +101,7 @@ impl Copies {
             metrics::gauge!("brigade_backup_last_copy_timestamp_seconds").set((newest.unwrap_or(0) / 1_000) as f64);
             let Some(command) = &command else { return };
             match next {
-                Some((name, written)) => self.try_copy(command, name, written).await,
+                Some((name, written)) => self.try_copy(command, &seal, name, written).await,
                 None => sleep(CHECK_INTERVAL).await,
             }
         }
@@ -117,8 +116,10 @@ impl Copies {
         (!failures.backups.contains(&next.0) || boottime_ms() >= failures.retry_at).then_some(next)
     }
 
-    async fn try_copy(&self, command: &str, name: String, written: u64) {
-        let result = self.copy(command, &name, written).await;
+    async fn try_copy(&self, command: &str, seal: &Seal, name: String, written: u64) {
+        let result = self.copy(command, seal, &name, written).await;
+        let own = self.clone();
+        drop(spawn_blocking(move || own.remove_sealed()).await);
         let mut failures = self.failures.lock();
         let Err(error) = result else { return *failures = Failures::default() };
         tracing::warn!(%error, "backup.copy_command failed, and is repeated in a minute: {error}");
@@ -127,11 +128,27 @@ impl Copies {
         failures.retry_at = boottime_ms() + RETRY_MS;
     }
 
-    async fn copy(&self, command: &str, name: &str, written: u64) -> io::Result<()> {
-        let output = command::run_command(command, &self.dir.join(name), TIME_LIMIT).await?;
+    /// The sealed file has the backup's name, in a directory of its own.
+    fn locate_sealed(&self) -> PathBuf {
+        self.dir.join(format!(".{}sealed", self.affixes[0]))
+    }
+
+    pub(crate) fn remove_sealed(&self) {
+        // The directory exists only during a copy, or after one that was interrupted.
+        let _ = std::fs::remove_dir_all(self.locate_sealed());
+    }
+
+    async fn copy(&self, command: &str, seal: &Seal, name: &str, written: u64) -> io::Result<()> {
+        let sealed = self.locate_sealed().join(name);
+        let (own, seal, plain, target) = (self.clone(), seal.clone(), self.dir.join(name), sealed.clone());
+        spawn_blocking(move || {
+            files::create_private_directory(&own.locate_sealed()).and_then(|()| seal(&plain, &target))
+        })
+        .await??;
+        let output = command::run_command(command, &sealed, TIME_LIMIT).await?;
         let (own, command, name) = (self.clone(), command.to_owned(), name.to_owned());
         let conclude = move || {
-            if let Some(path) = local::find_local_copy(&command, &own.dir.join(&name)) {
+            if let Some(path) = local::find_local_copy(&command, &sealed) {
                 return Err(io::Error::other(format!(
                     "the copy {} is on this machine's own disk. Mount the other disk, or end the name of an rclone remote with a colon",
                     path.display()
@@ -178,7 +195,8 @@ mod tests {
     async fn copy_next(copies: &Copies, command: &str) {
         copies.failures.lock().retry_at = 0;
         if let Some((name, written)) = copies.choose_next() {
-            copies.try_copy(command, name, written).await;
+            let seal: Seal = Arc::new(|plain, sealed| std::fs::copy(plain, sealed).map(drop));
+            copies.try_copy(command, &seal, name, written).await;
         }
     }
 
@@ -213,7 +231,7 @@ mod tests {
         std::fs::write(dir.path().join("rclone.conf"), format!("[safe]\nremote = {root}/nas\n")).unwrap();
         for command in [
             format!("mkdir {root}/mnt && gzip <\"$BACKUP_FILE\" >{root}/mnt/\"$(basename \"$BACKUP_FILE\").gz\""),
-            format!(": --config={root}/rclone.conf; cd $(dirname \"$BACKUP_FILE\") && install -D k-node2* ../nas/x"),
+            format!(": --config={root}/rclone.conf; cd $(dirname \"$BACKUP_FILE\") && install -D k-node1* ../../nas/x"),
         ] {
             copy_next(&copies, &command).await;
             let why = copies.describe_failure().unwrap_or_default();

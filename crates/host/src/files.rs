@@ -24,6 +24,11 @@ pub fn replace(path: &Path, content: impl AsRef<[u8]>, mode: u32) -> io::Result<
     rename(&new, path)
 }
 
+/// Creates a file that only its owner can read, or empties an existing one.
+pub fn create_private(path: &Path) -> io::Result<File> {
+    OpenOptions::new().write(true).create(true).truncate(true).mode(PRIVATE).open(path)
+}
+
 /// Creates a directory that only its owner can access. If the directory already exists and is not empty, its mode is left unchanged,
 /// because it may be shared.
 pub fn create_private_directory(path: &Path) -> io::Result<()> {

@@ -23,6 +23,49 @@ pub struct Program {
     path: PathBuf,
     /// The inode of the running program. A package manager installs a new file, instead of changing the old one.
     inode: u64,
+    bytes: u64,
+}
+
+/// A service's copy of the last program that has worked, which `cluster/launch` falls back on.
+#[derive(Debug)]
+pub struct ProvenCopy(PathBuf);
+
+impl ProvenCopy {
+    /// Returns None unless systemd has started this process.
+    pub fn find() -> Option<Self> {
+        Some(Self(Path::new(&std::env::var_os("STATE_DIRECTORY")?).join("program/proven")))
+    }
+
+    /// Returns true if the copy is identical to the running program, and an error if the copy is missing.
+    pub fn is_running(&self) -> io::Result<bool> {
+        has_running_bytes(&self.0)
+    }
+
+    /// Replaces the copy with the running program. If that fails, the old copy is deleted, because it can't open the data once the upgrade
+    /// is finished.
+    pub fn replace(&self) -> io::Result<()> {
+        let part = self.0.with_extension("part");
+        let store = || {
+            self.0.parent().map_or(Ok(()), crate::files::create_private_directory)?;
+            std::fs::copy(RUNNING, &part)?;
+            File::open(&part)?.sync_all()?;
+            crate::files::rename(&part, &self.0)
+        };
+        store().inspect_err(|_| [&part, &self.0].into_iter().for_each(|path| drop(std::fs::remove_file(path))))
+    }
+}
+
+fn has_running_bytes(path: &Path) -> io::Result<bool> {
+    let mut running = BufReader::new(File::open(RUNNING)?);
+    let mut other = File::open(path)?;
+    let mut is_same = running.get_ref().metadata()?.len() == other.metadata()?.len();
+    while is_same && !running.fill_buf()?.is_empty() {
+        let mut part = vec![0; running.buffer().len()];
+        other.read_exact(&mut part)?;
+        is_same = part == running.buffer();
+        running.consume(part.len());
+    }
+    Ok(is_same)
 }
 
 /// Tells one installed file from the next.
@@ -35,7 +78,12 @@ impl Program {
         let link = std::env::current_exe()?;
         let bytes = link.as_os_str().as_bytes();
         let path = OsStr::from_bytes(bytes.strip_suffix(DELETED).unwrap_or(bytes)).into();
-        Ok(Self { path, inode: Path::new(RUNNING).metadata()?.ino() })
+        let running = Path::new(RUNNING).metadata()?;
+        Ok(Self { path, inode: running.ino(), bytes: running.len() })
+    }
+
+    pub fn count_bytes(&self) -> u64 {
+        self.bytes
     }
 
     /// Returns None while the file is the running one, or is missing.
@@ -46,16 +94,7 @@ impl Program {
 
     /// Returns true if the file has the bytes of the running program, as after a reinstallation. Reads both.
     pub fn has_same_bytes(&self) -> io::Result<bool> {
-        let mut running = BufReader::new(File::open(RUNNING)?);
-        let mut installed = File::open(&self.path)?;
-        let mut is_same = running.get_ref().metadata()?.len() == installed.metadata()?.len();
-        while is_same && !running.fill_buf()?.is_empty() {
-            let mut part = vec![0; running.buffer().len()];
-            installed.read_exact(&mut part)?;
-            is_same = part == running.buffer();
-            running.consume(part.len());
-        }
-        Ok(is_same)
+        has_running_bytes(&self.path)
     }
 
     /// Runs the installed program. Returns its output if it succeeds, and otherwise its complaint.
@@ -69,6 +108,14 @@ impl Program {
             true => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
             false if complaint.trim().is_empty() => Err(format!("it ends with {}", output.status)),
             false => Err(format!("it ends with {}: {:.COMPLAINT_CHARS_MAX$}", output.status, complaint.trim())),
+        }
+    }
+
+    /// Tells `cluster/launch` that the installed program is being tried, so that it counts as failed if the service starts again.
+    pub fn note_trial(&self) {
+        if let (Some(dir), Ok(file)) = (std::env::var_os("RUNTIME_DIRECTORY"), self.path.metadata()) {
+            // Without the note, the program gets a second try.
+            let _ = std::fs::write(Path::new(&dir).join("tried"), format!("{} {}\n", file.ino(), file.ctime()));
         }
     }
 

@@ -18,6 +18,7 @@ use brigade_types::Ticket;
 pub use brigade_types::booking::Booking;
 use brigade_types::figures::DayFigures;
 use brigade_types::hours::Hours;
+use brigade_types::sale::Sale;
 use brigade_types::ticket::OrderDetails;
 use brigade_types::{Item, Millis};
 
@@ -98,6 +99,9 @@ pub struct ExchangeRequest {
     /// Orders whose guests the kitchen has erased on request. The backend erases them too, and stops asking for that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub erased: Option<Vec<Id>>,
+    /// The orders on the kitchen's counter; at most 500. Present from a restore of the kitchen until an answer has `restored`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub counter: Option<Vec<Id>>,
 }
 
 /// Figures by business day, in days since 1970.
@@ -130,6 +134,7 @@ impl ExchangeRequest {
             health: None,
             handovers: None,
             erased: None,
+            counter: None,
         }
     }
 }
@@ -392,13 +397,13 @@ pub struct ExchangeAnswer {
     /// Time to wait before asking for instructions again, in milliseconds. Sent by a backend that holds no long polls.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub poll_after_ms: Option<u64>,
-    /// The allergies of the orders in `assignments` and `changes`.
+    /// The allergies of the orders in `assignments`, `changes` and `restored`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub allergies: Vec<OrderAllergy>,
     /// Head office's order to finish the upgrade to this rules version. It is repeated until the kitchen reports that version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ordered_rules: Option<u32>,
-    /// The destinations of the orders in `assignments`.
+    /// The destinations of the orders in `assignments` and `restored`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub handovers: Option<Vec<OrderHandover>>,
     /// Orders whose guests the kitchen must erase. Each is repeated until a request lists it in `erased`.
@@ -407,6 +412,30 @@ pub struct ExchangeAnswer {
     /// Days for which a closed order keeps its guest. Omitted if the backend sets no limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub guests_keep_days: Option<u64>,
+    /// Sent if the request has `counter`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restored: Option<Restored>,
+}
+
+/// The facts about its counter that a restored kitchen may have forgotten.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+pub struct Restored {
+    /// The kitchen's orders that wait for their guests, newest first.
+    pub ready: Vec<ReadyOrder>,
+    /// The orders in the request's `counter` that have been handed out.
+    pub collected: Vec<Held>,
+    /// The highest daily number among the kitchen's recent orders, or 0.
+    pub highest_number: u32,
+}
+
+/// An order that a kitchen has reported as READY, and may have forgotten in a restore.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ReadyOrder {
+    pub assignment: Assignment,
+    /// Time since the kitchen announced its start, in milliseconds. None of its pizzas is older.
+    #[schema(value_type = u64)]
+    pub age_ms: Millis,
 }
 
 /// An order assigned to a kitchen.
@@ -441,6 +470,9 @@ pub struct Assignment {
     /// True if the order is older than a restore of the backend's database, so that it may lack an allergy. The kitchen has its guest asked.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_restored: bool,
+    /// The order's prices, which the kitchen keeps instead of its own, and any number that it has given the order before a restore.
+    #[serde(default, skip_serializing_if = "Sale::is_empty")]
+    pub sale: Sale,
 }
 
 /// A client's request to replace the items of an order.

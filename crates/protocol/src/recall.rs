@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use brigade_types::Item;
+use brigade_types::sale::Sale;
 use brigade_types::ticket::OrderDetails;
 
 use super::Id;
@@ -55,4 +56,6 @@ pub struct RecalledOrder {
     pub priority: i8,
     /// Number of the last change request that the kitchen has answered, or 0 if none.
     pub answered: u64,
+    #[serde(default, skip_serializing_if = "Sale::is_empty")]
+    pub sale: Sale,
 }

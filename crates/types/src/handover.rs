@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::personal::Personal;
 use crate::text::refuse_controls;
 
 /// Maximum lengths, in characters. A platform's number may be followed by an access code.
@@ -37,14 +38,15 @@ pub struct Handover {
     pub destination: Option<Destination>,
     #[serde(skip_serializing_if = "String::is_empty")]
     pub table: String,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub phone: String,
+    #[serde(skip_serializing_if = "Personal::is_empty")]
+    #[schema(value_type = String)]
+    pub phone: Personal,
 }
 
 impl Handover {
     /// A table needs no destination beside it.
     pub fn new(destination: Option<Destination>, table: &str, phone: &str) -> Self {
-        let (table, phone) = (table.trim().to_owned(), phone.trim().to_owned());
+        let (table, phone) = (table.trim().to_owned(), phone.trim().into());
         Self { destination: destination.or((!table.is_empty()).then_some(Destination::Table)), table, phone }
     }
 
@@ -53,7 +55,9 @@ impl Handover {
     }
 
     pub fn check(&self) -> Result<(), String> {
-        for (name, text, max) in [("table", &self.table, TABLE_CHARS_MAX), ("phone", &self.phone, PHONE_CHARS_MAX)] {
+        for (name, text, max) in
+            [("table", self.table.as_str(), TABLE_CHARS_MAX), ("phone", self.phone.reveal(), PHONE_CHARS_MAX)]
+        {
             if text.chars().count() > max {
                 return Err(format!("{name} is too long: use at most {max} characters"));
             }
@@ -62,7 +66,7 @@ impl Handover {
         if !self.table.is_empty() && self.destination != Some(Destination::Table) {
             return Err("a table needs the destination table: change one of them".to_owned());
         }
-        if !self.phone.is_empty() && !self.phone.contains(char::is_numeric) {
+        if !self.phone.is_empty() && !self.phone.reveal().contains(char::is_numeric) {
             return Err("phone has no digit: send a phone number, or leave it out".to_owned());
         }
         Ok(())

@@ -25,6 +25,7 @@ mod photo;
 pub mod portions;
 pub mod prices;
 pub mod report;
+pub mod sale;
 mod size;
 pub mod text;
 pub mod ticket;

@@ -3,9 +3,38 @@
 //! The state machine erases these fields, so a change needs a new rules version. Only the name of a field that no stored row has
 //! yet can be added without one.
 
-use serde::Serialize;
+use std::fmt;
+
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
+
+/// A text that identifies a guest. It has no `Display`, and `Debug` hides it, so it reaches no log line or alert without a call of `reveal`.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Personal(String);
+
+impl Personal {
+    pub fn reveal(&self) -> &str {
+        &self.0
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
+impl<T: Into<String>> From<T> for Personal {
+    fn from(text: T) -> Self {
+        Self(text.into())
+    }
+}
+
+impl fmt::Debug for Personal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(if self.is_empty() { "Personal()" } else { "Personal(…)" })
+    }
+}
 
 /// The names of the fields, at any depth of an order or an incident.
 const FIELDS: [&str; 19] = [

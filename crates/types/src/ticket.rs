@@ -7,6 +7,7 @@ use crate::Flaw;
 use crate::Millis;
 use crate::handover::Handover;
 use crate::item::Item;
+use crate::personal::Personal;
 use crate::text::validate_text;
 
 /// Length of the retry period, which starts when an order closes. A request with the same order ID is treated as a retry if it arrives
@@ -26,8 +27,9 @@ pub struct Ticket {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub display_number: String,
     /// Name of the guest.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub guest_name: String,
+    #[serde(skip_serializing_if = "Personal::is_empty")]
+    #[schema(value_type = String)]
+    pub guest_name: Personal,
     /// The shop's own reference for the order.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub reference: String,
@@ -46,8 +48,8 @@ impl Ticket {
     /// Like `check`, but with a typed error.
     pub fn validate(&self) -> Result<(), Flaw> {
         let texts = [
-            ("display_number", &self.display_number, 16),
-            ("guest_name", &self.guest_name, 100),
+            ("display_number", self.display_number.as_str(), 16),
+            ("guest_name", self.guest_name.reveal(), 100),
             ("reference", &self.reference, 255),
         ];
         texts.into_iter().try_for_each(|(name, text, max)| match text.chars().count() {

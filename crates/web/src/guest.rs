@@ -1,7 +1,7 @@
 //! Signed links that show a guest the progress of one order, and nothing else. Kitchens and the main backend use the same format.
 //!
 //! A client requests a link with its API token, and the hash of that token is the signing key. All replicas store the hash, so no
-//! additional secret is needed. A link stops working when the token expires or is revoked.
+//! additional secret is needed. A link stops working when the token expires or is revoked, and a day after the order's end.
 
 use hmac::{Hmac, KeyInit, Mac};
 use serde::{Deserialize, Serialize};
@@ -14,6 +14,14 @@ use crate::Fault;
 
 /// Maximum length of a link's base URL (`base`), in bytes. A longer link would make the QR code too dense for a phone to scan.
 const BASE_BYTES_MAX: usize = 200;
+
+/// How long a link works after the order's hand-out, or after its end if there was none, in milliseconds.
+const LIFE_MS: u64 = 24 * 3_600_000;
+
+/// Returns true if the links to an order that ended at this time no longer work. A link shows the guest's notes and allergy.
+pub fn has_link_ended(ended_wall: u64, wall: u64) -> bool {
+    wall > ended_wall.saturating_add(LIFE_MS)
+}
 
 /// The order that a link refers to.
 #[derive(Clone, Copy, Debug)]

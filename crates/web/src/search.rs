@@ -15,6 +15,7 @@ pub struct Search {
     text: String,
     /// Empty unless the search may be a phone number.
     digits: String,
+    skips_guests: bool,
 }
 
 impl Search {
@@ -25,7 +26,12 @@ impl Search {
         }
         let text = fold(words.trim().trim_start_matches('#'));
         let digits = if text.contains(char::is_alphabetic) { String::new() } else { list_digits(&text) };
-        Ok(Self { digits, text })
+        Ok(Self { digits, text, skips_guests: false })
+    }
+
+    /// Returns a search that ignores names and phone numbers. A match would reveal them.
+    pub fn without_guests(self) -> Self {
+        Self { skips_guests: true, ..self }
     }
 
     pub fn is_empty(&self) -> bool {
@@ -37,12 +43,12 @@ impl Search {
             return true;
         }
         let numbers = [id, ticket.display_number.trim_start_matches('#'), &ticket.reference].map(fold);
-        let name = fold(&ticket.guest_name);
+        let name = fold(ticket.guest_name.reveal());
         numbers.contains(&self.text)
             || daily_number.is_some_and(|number| number.to_string() == self.text)
-            || self.text.split_whitespace().all(|word| name.contains(word))
             || (self.text.len() >= PART_MIN && fold(&ticket.reference).contains(&self.text))
-            || self.matches_phone(phone)
+            || (!self.skips_guests
+                && (self.text.split_whitespace().all(|word| name.contains(word)) || self.matches_phone(phone)))
     }
 
     /// Either number may begin with a country's code instead of a zero.

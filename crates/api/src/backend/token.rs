@@ -26,6 +26,10 @@ pub struct TokenView {
     pub ends_at: Option<String>,
     /// Whether the token has expired.
     pub ended: bool,
+    /// Whether the token comes from a backup, and is refused until an operator keeps it.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub suspended: bool,
     /// Time of the last use, rounded down to the hour. Null if no use has been recorded.
     pub last_used: Option<String>,
 }

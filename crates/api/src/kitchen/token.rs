@@ -28,6 +28,10 @@ pub struct TokenView {
     pub ends_at: Option<String>,
     /// Whether the token has expired.
     pub ended: bool,
+    /// Whether the token comes from a backup, and is refused until an admin keeps it.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub suspended: bool,
     /// Time of the last use, rounded down to the hour (RFC 3339, UTC). Null if it was never used.
     pub last_used: Option<String>,
 }

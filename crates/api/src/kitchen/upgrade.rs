@@ -11,7 +11,7 @@ pub fn describe_old_release(node: u64, release: Option<&str>, rules: u32) -> Str
     )
 }
 
-/// When a node restarts with a newly installed program. With any of these, the rules switch only by a decision.
+/// When a node restarts with a newly installed program.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
@@ -27,7 +27,7 @@ pub enum Restarts {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct UpgradeView {
-    /// Null if it has never been set. Nodes are then restarted by hand, and the rules switch as soon as all support newer ones.
+    /// Null if it has never been set. Nodes are then restarted by hand.
     pub restarts: Option<Restarts>,
     /// The kitchen's rules version.
     pub rules: u32,

@@ -21,7 +21,7 @@ pub struct BackupsView {
     pub copy_age_ms: Option<u64>,
     /// True if backups are scheduled, but no copy is younger than two intervals.
     pub copy_overdue: bool,
-    /// The parts of the setup that have changed since the newest copy: `menu`, `access` or `settings`.
+    /// The parts of the setup that have changed since the newest copy: `menu`, `access`, `settings` or `erasures`.
     #[serde(default)]
     pub copy_lacks: Vec<String>,
     /// Number of pizzas that have been packed since the newest copy. Null if that is unknown.
@@ -33,6 +33,23 @@ pub struct BackupsView {
     /// The members, as this node has last heard of them. Empty unless the caller is an admin.
     #[serde(default)]
     pub nodes: Vec<NodeUpkeepView>,
+    /// Whether a rehearsal has used the recovery key. Null while the kitchen has no key, and its backups are not sealed.
+    #[serde(default)]
+    pub recovery_key_rehearsed: Option<bool>,
+}
+
+/// The key that opens the kitchen's sealed backups.
+#[derive(Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RecoveryKeyView {
+    /// Eight groups of four hexadecimal digits. Null while the kitchen has no key.
+    pub key: Option<String>,
+}
+
+impl std::fmt::Debug for RecoveryKeyView {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("RecoveryKeyView(…)")
+    }
 }
 
 /// The backups and the settings of one node.

@@ -120,6 +120,7 @@ pub(super) fn list_surplus(mut earlier: Vec<Entry>, keep: usize) -> Vec<Entry> {
 
 /// Deletes what an interrupted backup has left. Call this before the server opens its data, which may need that space.
 pub fn remove_unfinished(copies: &Copies) {
+    copies.remove_sealed();
     let [prefix, suffix] = copies.affixes();
     let mark = format!("{suffix}.{UNFINISHED}");
     let is_unfinished = |path: &Path| {

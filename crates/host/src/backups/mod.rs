@@ -4,6 +4,7 @@
 //! files on disk, so a restart neither skips nor repeats a backup.
 
 mod directory;
+mod erased;
 mod forecast;
 pub mod mounts;
 mod room;
@@ -21,7 +22,7 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tracing::{info, warn};
 
-use crate::backup_copies::Copies;
+use crate::backup_copies::{Copies, Seal};
 use crate::clock::{boottime_ms, wall_ms};
 use crate::files;
 
@@ -29,6 +30,7 @@ use directory::Entry;
 use status::Memory;
 
 pub use directory::{parse_time, remove_unfinished};
+pub use erased::{Kept, list_outdated, remove_outdated};
 pub use room::Room;
 pub use status::{Backup, Contents, Status};
 
@@ -75,7 +77,7 @@ impl Plan {
         Self { copies, data_dir, every_ms: every_h * 3_600_000, keep, free_min_bytes: 256 << 20, copy_command: None }
     }
 
-    /// Takes one backup that is copied like the others, but never deleted. `label` ends its name. Blocks until it is verified.
+    /// Takes one backup that is copied like the others, but not rotated. `label` ends its name. Blocks until it is verified.
     pub fn keep_backup(self, source: impl Source, label: &str) -> io::Result<PathBuf> {
         let wall = wall_ms();
         let path = directory::locate_backup(&self.copies, wall, label);
@@ -85,9 +87,9 @@ impl Plan {
     }
 
     /// Takes and copies backups until this future is dropped.
-    pub async fn run(self, source: impl Source, status: &watch::Sender<Status>) {
+    pub async fn run(self, source: impl Source, seal: Seal, status: &watch::Sender<Status>) {
         metrics::gauge!("brigade_backup_interval_seconds").set((self.every_ms / 1_000) as f64);
-        let copying = self.copies.clone().run(self.copy_command.clone());
+        let copying = self.copies.clone().run(self.copy_command.clone(), seal);
         let schedule = Arc::new(Mutex::new(Schedule::new(self, source)));
         let checking = async {
             loop {

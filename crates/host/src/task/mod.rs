@@ -25,7 +25,7 @@ use tokio_util::sync::CancellationToken;
 
 use watchdog::Pulse;
 
-pub use watchdog::{fail, find_failure, find_restarted, find_stalled, start_watchdog};
+pub use watchdog::{disarm_watchdog, fail, find_failure, find_restarted, find_stalled, start_watchdog};
 
 /// Delay before a restart, so that a task that always panics leaves the processor to the others.
 const RESTART_DELAY: Duration = Duration::from_secs(1);

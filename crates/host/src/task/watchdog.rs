@@ -127,6 +127,11 @@ pub fn start_watchdog(stop: &CancellationToken) -> std::io::Result<()> {
     Ok(())
 }
 
+/// Ends systemd's watchdog, before this process becomes a program that may not feed it.
+pub fn disarm_watchdog() {
+    let _ = sd_notify::notify(&[NotifyState::WatchdogUsec(0)]);
+}
+
 impl Watchdog {
     fn run(&self) -> ! {
         // The program sets the limit, and not its unit. An older program would otherwise be killed after a downgrade.

@@ -187,10 +187,6 @@ pub(super) fn name_column(column: usize) -> String {
 
 /// Removes invisible characters and spare spaces. Line breaks stay, because they may separate the entries of a list.
 pub(super) fn clean_cell(text: &str) -> String {
-    // Nearly every cell is clean, and an import looks at each several times.
-    if text.split(' ').all(|word| !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_graphic())) {
-        return text.to_owned();
-    }
     let clean_line =
         |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ").replace(is_control, "").trim().to_owned();
     text.lines().map(clean_line).filter(|line| !line.is_empty()).collect::<Vec<_>>().join("\n")
