@@ -40,7 +40,7 @@ mod decoders;
 
 pub use clock::{Anchor, ReplicatedClock, Stamp};
 pub use contact::{Diagnosis, PeerClocks, REMOVED, is_removed};
-pub use conversion::{check_data, is_conversion_copy};
+pub use conversion::{check_data, read_conversion_index};
 pub use error::{Error, EventsError, MemberError, MissingResource, ProposeError, ReadError, TransferError};
 pub use fatal::EXIT_CODE;
 pub use membership::sideline::Sideline;

@@ -8,8 +8,8 @@ use std::path::Path;
 
 use rcgen::{
     BasicConstraints, CertificateParams, CertificateRevocationListParams, DnType, ExtendedKeyUsagePurpose, IsCa,
-    Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose, NameConstraints, PublicKeyData, RevocationReason, RevokedCertParams,
-    SerialNumber, SubjectPublicKeyInfo,
+    Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose, PublicKeyData, RevocationReason, RevokedCertParams, SerialNumber,
+    SubjectPublicKeyInfo,
 };
 use rustls::pki_types::CertificateDer;
 use time::{Duration, OffsetDateTime};
@@ -40,14 +40,9 @@ pub struct Issued {
 }
 
 impl Authority {
-    /// Loads the CA from `certificate` and `key`. If the certificate does not exist, creates a new CA called `name`.
-    pub fn open(certificate: &Path, key: &Path, name: &str) -> Result<Self, Error> {
-        if certificate.exists() { Self::load(certificate, key) } else { Self::create(certificate, key, name, None) }
-    }
-
-    /// Creates a CA that browsers trust only for local names, private addresses and `hosts`.
-    pub fn create_constrained(certificate: &Path, key: &Path, name: &str, hosts: &[String]) -> Result<Self, Error> {
-        Self::create(certificate, key, name, permit_hosts(hosts))
+    /// Loads the CA from `certificate` and `key`. If the certificate does not exist, creates a new CA as `create` does.
+    pub fn open(certificate: &Path, key: &Path, name: &str, hosts: &[String]) -> Result<Self, Error> {
+        if certificate.exists() { Self::load(certificate, key) } else { Self::create(certificate, key, name, hosts) }
     }
 
     /// Loads an existing CA.
@@ -64,11 +59,12 @@ impl Authority {
         Ok(Self { certificate: certificate_text, issuer })
     }
 
-    fn create(certificate: &Path, key: &Path, name: &str, constraints: Option<NameConstraints>) -> Result<Self, Error> {
+    /// Creates a CA that browsers trust only for local names, private addresses and `hosts`.
+    pub fn create(certificate: &Path, key: &Path, name: &str, hosts: &[String]) -> Result<Self, Error> {
         let pair = KeyPair::generate().map_err(make)?;
         let mut params = describe_authority();
         params.distinguished_name.push(DnType::CommonName, name);
-        params.name_constraints = constraints;
+        params.name_constraints = Some(permit_hosts(hosts));
         let text = params.self_signed(&pair).map_err(make)?.pem();
         write_secret(key, &pair.serialize_pem())?;
         write(certificate, &text)?;

@@ -22,7 +22,7 @@ struct Site {
 impl Site {
     fn new(name: &str) -> Self {
         let dir = tempfile::tempdir().unwrap();
-        let authority = Authority::create_constrained(&dir.path().join(CA), &dir.path().join(CA_KEY), name, &[]);
+        let authority = Authority::create(&dir.path().join(CA), &dir.path().join(CA_KEY), name, &[]);
         Self { dir, authority: authority.unwrap() }
     }
 

@@ -45,7 +45,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let authorities = ["old", "new"].map(|name| {
             let certificate = dir.path().join(format!("{name}.pem"));
-            Authority::create_constrained(&certificate, &dir.path().join(name), "Brigade kitchen k", &[]).unwrap()
+            Authority::create(&certificate, &dir.path().join(name), "Brigade kitchen k", &[]).unwrap()
         });
         let bundle: String = authorities.iter().map(Authority::certificate).collect();
         let copies = remove_constraints(&bundle, &std::fs::read_to_string(dir.path().join("old")).unwrap()).unwrap();

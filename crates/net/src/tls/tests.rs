@@ -11,7 +11,7 @@ struct Site {
 impl Site {
     fn new() -> Self {
         let dir = tempfile::tempdir().unwrap();
-        let authority = Authority::open(&dir.path().join("ca.pem"), &dir.path().join("ca.key"), "test").unwrap();
+        let authority = Authority::open(&dir.path().join("ca.pem"), &dir.path().join("ca.key"), "test", &[]).unwrap();
         Self { dir, authority }
     }
 
@@ -47,7 +47,7 @@ fn private_keys_are_readable_only_by_owner() {
 #[test]
 fn opening_authority_reuses_existing_ca() {
     let site = Site::new();
-    let again = Authority::open(&site.path("ca.pem"), &site.path("ca.key"), "another name").unwrap();
+    let again = Authority::open(&site.path("ca.pem"), &site.path("ca.key"), "another name", &[]).unwrap();
     assert_eq!(again.certificate(), site.authority.certificate());
     again.issue("x", &["localhost".to_owned()], &site.path("x.pem"), &site.path("x.key")).unwrap();
     assert_eq!(Summary::read(&site.path("x.pem")).unwrap().issuer, "CN=test");

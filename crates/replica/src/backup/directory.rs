@@ -44,7 +44,7 @@ pub fn of_directory(data_dir: &Path, to: &Path, end: Option<u64>) -> Result<Vec<
     Ok(notes)
 }
 
-fn read_identity(data_dir: &Path) -> io::Result<Identity> {
+pub(super) fn read_identity(data_dir: &Path) -> io::Result<Identity> {
     Ok(serde_json::from_slice(&fs::read(data_dir.join(FILE))?)?)
 }
 

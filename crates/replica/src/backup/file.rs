@@ -3,7 +3,6 @@
 
 use std::fs::File;
 use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
 /// Number of bytes written between syncs.
@@ -19,8 +18,7 @@ pub struct CopyFile {
 impl CopyFile {
     /// Creates the file, or truncates an existing one. Only the owner can read it, because a backup contains token hashes and staff names.
     pub fn create(path: &Path) -> io::Result<Self> {
-        let file = File::options().write(true).create(true).truncate(true).mode(0o600).open(path)?;
-        Ok(Self { file, unsynced: 0 })
+        Ok(Self { file: brigade_host::files::create_private(path)?, unsynced: 0 })
     }
 
     /// Waits until the whole file is on disk.

@@ -9,6 +9,7 @@ mod directory;
 mod file;
 mod inspect;
 mod paced;
+mod predecessors;
 mod restore;
 mod verify;
 
@@ -27,6 +28,7 @@ pub use brigade_kitchen::state::backup::Error;
 pub use directory::of_directory;
 pub use file::CopyFile;
 pub use inspect::{read_restored_state, read_state};
+pub use predecessors::Predecessors;
 pub use restore::{Restored, restore};
 pub use verify::{read_index, verify, verify_checksums};
 

@@ -17,6 +17,7 @@ use rocksdb::WriteBatch;
 
 use brigade_host::clock::wall_ms;
 use brigade_host::files::{create_private_directory, sync_directory};
+use brigade_kitchen::orders::guests::Erasure;
 use brigade_kitchen::state::invariants;
 use brigade_kitchen::{Kitchen, Token};
 
@@ -53,13 +54,19 @@ pub struct Restored {
     pub index: u64,
     /// Lineage of the new cluster.
     pub lineage: String,
-    /// The backup's API tokens. They are valid again, even if they were revoked after the backup was taken.
+    /// The backup's API tokens. They are suspended, because some may have been revoked after the backup was taken.
     pub tokens: Vec<Token>,
 }
 
 /// Verifies a backup, and restores it into the data directory specified in `options`. If the directory exists, it must be empty. After an
-/// interrupted restore, the replica refuses to start until the directory has been emptied and the backup restored again.
-pub fn restore(from: &Path, options: &Options, incarnation: Option<u32>) -> Result<Restored, Error> {
+/// interrupted restore, the replica refuses to start until the directory has been emptied and the backup restored again. The guests
+/// of `erasures` do not come back.
+pub fn restore(
+    from: &Path,
+    options: &Options,
+    incarnation: Option<u32>,
+    erasures: &[Erasure],
+) -> Result<Restored, Error> {
     let first = options.peers.keys().next().copied().unwrap_or(options.node_id);
     if first != options.node_id {
         return Err(Error::NotFirst { node: options.node_id, first });
@@ -81,7 +88,7 @@ pub fn restore(from: &Path, options: &Options, incarnation: Option<u32>) -> Resu
     let mut restored =
         Restored { lineage: format!("{incarnation}-{index}"), copy, incarnation, index, tokens: Vec::new() };
     let owner = fs::metadata(dir).ok();
-    restored.tokens = fill(from, options, &restored).map_err(file)?;
+    restored.tokens = fill(from, options, &restored, erasures).map_err(file)?;
     owner.map_or(Ok(()), |owner| change_owner(dir, &owner)).map_err(file)?;
     Ok(restored)
 }
@@ -95,7 +102,7 @@ fn is_empty_or_missing(dir: &Path) -> io::Result<bool> {
 }
 
 /// Writes the data directory. Returns the restored tokens.
-fn fill(from: &Path, options: &Options, restored: &Restored) -> io::Result<Vec<Token>> {
+fn fill(from: &Path, options: &Options, restored: &Restored, erasures: &[Erasure]) -> io::Result<Vec<Token>> {
     let dir = options.data_dir.as_path();
     create_private_directory(dir)?;
     let mut identity = Identity { fresh: false, ..Identity::new(&options.cluster, options.node_id) };
@@ -123,12 +130,14 @@ fn fill(from: &Path, options: &Options, restored: &Restored) -> io::Result<Vec<T
     store.write(batch)?;
     let mut batch = WriteBatch::default();
     let mut kitchen = Kitchen::from_rows(state).map_err(io::Error::other)?;
+    let mut archive = Overlay::new(&store);
     if kitchen.is_outdated() {
-        let archive = Overlay::new(&store);
-        for row in kitchen.migrate(restored.copy.index + 1, &archive).archive {
-            store.put_row(&mut batch, ARCHIVE, &row.key, row.value.as_deref());
-        }
-        archive.failure()?;
+        archive.add(kitchen.migrate(restored.copy.index + 1, &archive).archive);
+    }
+    archive.add(kitchen.repeat_erasures(erasures, &archive));
+    archive.failure()?;
+    for (key, value) in archive.into_changes() {
+        store.put_row(&mut batch, ARCHIVE, &key, value.as_deref());
     }
     let kitchen = kitchen.restored(restored.incarnation, restored.index).map_err(io::Error::other)?;
     invariants::check(&kitchen).map_err(io::Error::other)?;

@@ -175,6 +175,13 @@ impl RaftNode {
         is_stretched.then(|| self.contacts().round_trips.lock().to_majority)
     }
 
+    /// Returns the time that a majority without `absent` usually needs to answer this replica, or zero if that is unknown.
+    pub(crate) fn measure_round_trip_without(&self, absent: NodeId) -> Duration {
+        let members = self.metrics().membership_config;
+        let others = members.voter_ids().filter(|id| *id != absent);
+        self.contacts().round_trips.lock().measure_majority(others, members.voter_ids().count()).unwrap_or_default()
+    }
+
     /// Returns true if a majority takes so long to answer that this node could not control the devices.
     pub fn is_too_slow(&self) -> bool {
         stretch::exceeds_limit(self.contacts().round_trips.lock().to_majority, self.options())

@@ -26,16 +26,21 @@ impl RoundTrips {
 
     /// Updates `to_majority` from the other voters that have just answered. It stays as it was if they are too few.
     pub(crate) fn conclude(&mut self, answering: impl Iterator<Item = NodeId>, voters: usize) {
+        let measured = self.measure_majority(answering, voters);
+        self.lacks_majority = measured.is_none();
+        self.to_majority = measured.unwrap_or(self.to_majority);
+    }
+
+    /// Returns the time until this replica and enough of `others` form a majority, or None if they are too few.
+    pub(crate) fn measure_majority(&self, others: impl Iterator<Item = NodeId>, voters: usize) -> Option<Duration> {
         let find_median = |node| {
             let mut samples: Vec<Duration> = self.samples.get(&node)?.iter().copied().collect();
             samples.sort_unstable();
             samples.get((samples.len() - 1) / 2).copied().filter(|_| samples.len() > 1)
         };
-        // This replica is part of the majority.
-        let mut all: Vec<Duration> = answering.filter_map(find_median).chain([Duration::ZERO]).collect();
+        let mut all: Vec<Duration> = others.filter_map(find_median).chain([Duration::ZERO]).collect();
         all.sort_unstable();
-        self.lacks_majority = all.len() <= voters / 2;
-        self.to_majority = all.get(voters / 2).copied().unwrap_or(self.to_majority);
+        all.get(voters / 2).copied()
     }
 }
 
@@ -53,5 +58,15 @@ mod tests {
             trips.to_majority.as_millis()
         });
         assert_eq!(concluded, [0, 1, 1, 1, 1, 400, 400, 1]);
+    }
+
+    #[test]
+    fn majority_without_near_node_needs_distant_one() {
+        let mut trips = RoundTrips::default();
+        for (node, ms) in [(2, 1), (3, 80), (2, 1), (3, 80)] {
+            trips.record(node, Duration::from_millis(ms));
+        }
+        let measure = |others: &[NodeId]| trips.measure_majority(others.iter().copied(), 3).map(|it| it.as_millis());
+        assert_eq!([measure(&[2, 3]), measure(&[3]), measure(&[])], [Some(1), Some(80), None]);
     }
 }

@@ -39,7 +39,7 @@ fn forget_peer_editions(db: &Path) -> io::Result<()> {
     Store::open(db, false, Fatal::default())?.put_meta_synced(key::PEER_EDITIONS, &BTreeMap::<NodeId, u64>::new())
 }
 
-/// Returns true if an entry of a data directory is a copy from before a conversion.
-pub fn is_conversion_copy(name: &str) -> bool {
-    name.starts_with("rules") && name.contains("-entry")
+/// Returns the last log index of a copy from before a conversion. None for any other entry of a data directory.
+pub fn read_conversion_index(name: &str) -> Option<u64> {
+    name.strip_prefix("rules")?.split_once("-entry")?.1.parse().ok()
 }

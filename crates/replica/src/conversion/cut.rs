@@ -32,20 +32,12 @@ pub(super) async fn cut_log(inner: &Weak<Inner>) {
 impl RaftNode {
     /// Returns true once the log has been cut.
     async fn advance_cut(&self, upto: u64) -> io::Result<bool> {
-        let [snapshot, purged] = self.with_metrics(|now| [now.snapshot, now.purged].map(|id| id.map(|id| id.index)));
-        if snapshot < Some(upto) {
-            // A snapshot that fills the disk would stop the replica.
-            if !self.cached_space().is_low() {
-                self.trigger_snapshot().await.map_err(io::Error::other)?;
-            }
-        } else if purged < Some(upto) {
-            self.raft().trigger().purge_log(upto).await.map_err(io::Error::other)?;
-        } else {
-            let store = self.store()?;
-            tokio::task::spawn_blocking(move || store.put_meta_synced(key::LOG_RULES, &Rules::OLDEST)).await??;
-            self.replica().conversion.is_cut.store(true, Relaxed);
-            return Ok(true);
+        if !self.advance_purge(upto).await? {
+            return Ok(false);
         }
-        Ok(false)
+        let store = self.store()?;
+        tokio::task::spawn_blocking(move || store.put_meta_synced(key::LOG_RULES, &Rules::OLDEST)).await??;
+        self.replica().conversion.is_cut.store(true, Relaxed);
+        Ok(true)
     }
 }

@@ -12,7 +12,7 @@ mod convert;
 mod copy;
 mod cut;
 
-pub use copy::is_conversion_copy;
+pub use copy::read_conversion_index;
 
 use std::io;
 use std::path::Path;

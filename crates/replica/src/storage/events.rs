@@ -8,6 +8,8 @@ use std::io;
 
 use rocksdb::WriteBatch;
 
+use brigade_kitchen::Event;
+
 use super::log_store::log_key;
 use super::store::{EVENTS, Store, key};
 use crate::codec::{decode, encode};
@@ -32,6 +34,20 @@ pub(crate) fn put(store: &Store, batch: &mut WriteBatch, observed: &Observed) {
         batch.delete_range_cf(store.cf(EVENTS), log_key(from), log_key(floor + 1));
         store.put_meta(batch, key::EVENTS_FLOOR, &floor);
     }
+}
+
+/// Removes all guests from the ring buffer. No reader needs them there.
+pub(super) fn erase_guests(store: &Store) -> io::Result<()> {
+    let mut batch = WriteBatch::default();
+    for row in store.scan(EVENTS, Vec::new(), None) {
+        let (key, value) = row?;
+        let observed: Observed = decode(&value)?;
+        let events: Vec<Event> = observed.events.iter().map(Event::without_guest).collect();
+        if events != observed.events {
+            batch.put_cf(store.cf(EVENTS), key, encode(&Observed { events, ..observed }));
+        }
+    }
+    store.write(batch)
 }
 
 /// Empties the ring buffer, and records that it now starts after index `floor`.

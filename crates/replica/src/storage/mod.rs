@@ -9,6 +9,7 @@ mod keeper;
 pub(crate) mod log_store;
 pub(crate) mod manifest;
 pub(crate) mod open;
+mod purge;
 pub(crate) mod replay;
 pub(crate) mod space;
 pub(crate) mod state_machine;

@@ -29,7 +29,7 @@ pub(crate) const ARCHIVE: &str = "archive";
 /// The ring buffer of recent events, keyed by log index.
 pub(crate) const EVENTS: &str = "events";
 
-const FAMILIES: [&str; 5] = [META, LOG, STATE, ARCHIVE, EVENTS];
+pub(super) const FAMILIES: [&str; 5] = [META, LOG, STATE, ARCHIVE, EVENTS];
 
 /// Keys in the `meta` column family.
 pub(crate) mod key {
@@ -45,6 +45,7 @@ pub(crate) mod key {
     pub(crate) const USED_IDS: &str = "used_ids";
     pub(crate) const LINEAGE: &str = "lineage";
     pub(crate) const LOG_RULES: &str = "log_rules";
+    pub(crate) const HISTORY_FROM: &str = "history_from";
     pub(crate) const CONVERTER: &str = "converter";
 }
 

@@ -33,7 +33,8 @@ const ALIVE_LIMIT: Duration = Duration::from_millis(50);
 /// if it has rejected a candidate whose log is behind its own.
 const TURN_DELAY: Duration = Duration::from_millis(50);
 
-/// Delay between election attempts. Retries are needed because the other replicas may notice the crash slightly later than this one.
+/// Delay between election attempts, beyond a round trip. Retries are needed because the other replicas may notice the crash slightly later
+/// than this one.
 const TRY_PAUSE: Duration = Duration::from_millis(10);
 
 /// Maximum number of election attempts. If all of them fail, the replicas wait for the election timeout.
@@ -71,6 +72,8 @@ impl RaftNode {
         if turn > 0 {
             let _ = timeout(TURN_DELAY * turn, self.candidate_rejected().notified()).await;
         }
+        // An attempt that overlaps the previous one takes a new connection, and the vote would then queue behind its handshake.
+        let pause = TRY_PAUSE + self.measure_round_trip_without(dead);
         for _ in 0..TRIES {
             if self.status().leader.is_none_or(|leader| leader.node != dead) {
                 return;
@@ -80,7 +83,7 @@ impl RaftNode {
             if self.raft().trigger().elect(true).await.is_err() {
                 return;
             }
-            sleep(TRY_PAUSE).await;
+            sleep(pause).await;
         }
     }
 

@@ -1,38 +1,49 @@
 //! The encoding of the response to an append request, and of a vote request. openraft's own types for these change between its versions,
 //! but replicas of different releases must understand each other. Used by `network` and `server`.
 
-use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult, VoteRequest};
+use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult, ConflictHint, VoteRequest};
 use serde::{Deserialize, Serialize};
 
 use crate::types::{LogId, Types, Vote};
 
 /// The response to an append request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum AppendResponse {
     Success,
     PartialSuccess(Option<LogId>),
     Conflict,
     HigherVote(Vote),
+    /// A conflict, with some IDs from the follower's log. They save a new leader the round trips of a bisection.
+    HintedConflict(Vec<LogId>),
 }
 
 impl From<AppendResult<Types>> for AppendResponse {
     fn from(result: AppendResult<Types>) -> Self {
         match result {
             Ok(_) => Self::Success,
-            // Without the hint, the leader finds the last common entry by bisection.
-            Err(AppendError::Conflict { log_id: _, hint: _ }) => Self::Conflict,
+            Err(AppendError::Conflict { log_id: _, hint }) => {
+                hint.map_or(Self::Conflict, |hint| Self::HintedConflict(hint.log_ids))
+            }
             Err(AppendError::HigherVote(vote)) => Self::HigherVote(vote),
         }
     }
 }
 
 impl AppendResponse {
+    /// Returns the response for a leader of the previous release, which can't decode a hint.
+    pub(crate) fn without_hint(self) -> Self {
+        if matches!(self, Self::HintedConflict(_)) { Self::Conflict } else { self }
+    }
+
     /// Returns None for a conflict with a request that names no previous entry, which no correct replica reports.
     pub(crate) fn into_result(self, request: &AppendEntriesRequest<Types>) -> Option<AppendResult<Types>> {
         Some(match self {
             Self::Success => Ok(request.last_log_id()),
             Self::PartialSuccess(last) => Ok(last),
             Self::Conflict => Err(AppendError::Conflict { log_id: request.prev_log_id?, hint: None }),
+            Self::HintedConflict(ids) => {
+                Err(AppendError::Conflict { log_id: request.prev_log_id?, hint: Some(ConflictHint::new(ids)) })
+            }
             Self::HigherVote(vote) => Err(AppendError::HigherVote(vote)),
         })
     }
@@ -86,6 +97,15 @@ mod tests {
             assert_eq!(decode::<Value>(&encode(response)).unwrap(), released);
             assert_eq!(decode::<AppendResponse>(&encode(&released)).unwrap(), *response);
         }
+    }
+
+    #[test]
+    fn hint_is_kept_unless_leader_is_of_previous_release() {
+        let log_id = LogId::new(Vote::new(4, 2).leader_id, 17);
+        let hinted =
+            AppendResponse::from(Err(AppendError::Conflict { log_id, hint: Some(ConflictHint::new(vec![log_id])) }));
+        assert_eq!(decode::<AppendResponse>(&encode(&hinted)).unwrap(), AppendResponse::HintedConflict(vec![log_id]));
+        assert_eq!(hinted.without_hint(), AppendResponse::Conflict);
     }
 
     #[test]

@@ -333,6 +333,9 @@ impl PeerClient {
         if path == wire::TRANSFER && self.elections.has_abdicated(Instant::now()) {
             request = request.header(wire::ABDICATED_HEADER, "true");
         }
+        if path == wire::APPEND {
+            request = request.header(wire::HINTS_HEADER, "true");
+        }
         let response = self.send(request, codec::encode(body).into(), limit).await;
         response.map_err(|why| match why {
             PeerRequestError::Late(timeout) => self.late(action, timeout).into(),

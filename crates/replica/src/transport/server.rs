@@ -164,7 +164,8 @@ async fn append(State(node): State<RaftNode>, headers: HeaderMap, bytes: Bytes) 
     if let Some(at) = time.and_then(|time| time.parse().ok()).filter(|_| is_accepted) {
         node.replica().follow_leader_time(at);
     }
-    encoded(response)
+    let takes_hints = headers.contains_key(wire::HINTS_HEADER);
+    encoded(response.map(|response| if takes_hints { response } else { response.without_hint() }))
 }
 
 async fn vote(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>, Refused> {

@@ -14,11 +14,12 @@ pub(super) struct AdaptiveTimeout {
     min: Duration,
     max: Duration,
     current: Duration,
+    election_max: Duration,
 }
 
 impl AdaptiveTimeout {
     pub(crate) fn for_entries(options: &Options) -> Self {
-        Self::between(options.append_deadline(), ENTRIES_MAX)
+        Self::between(options.append_deadline(), ENTRIES_MAX, options)
     }
 
     /// openraft keeps a leader in place for the maximum election timeout after it has sent a heartbeat that is then answered.
@@ -26,15 +27,18 @@ impl AdaptiveTimeout {
         Self::between(
             Duration::from_millis(options.heartbeat_ms * 3 / 4),
             Duration::from_millis(options.election_max_ms),
+            options,
         )
     }
 
-    fn between(min: Duration, max: Duration) -> Self {
-        Self { min, max: max.max(min), current: min }
+    fn between(min: Duration, max: Duration, options: &Options) -> Self {
+        Self { min, max: max.max(min), current: min, election_max: Duration::from_millis(options.election_max_ms) }
     }
 
+    /// Between slow nodes, it is at least the time that `stretch` adds to an election, which exceeds a round trip. A new leader would
+    /// otherwise lose a connection with each of its first requests.
     pub(crate) fn get(&self) -> Duration {
-        self.current
+        self.current.max(stretch(self.election_max) - self.election_max)
     }
 
     /// Records how long a request took, whether it was answered or timed out. The timeout shrinks slowly, because requests that need no
@@ -50,7 +54,8 @@ mod tests {
 
     #[test]
     fn timeout_doubles_when_it_expires_and_recovers_with_peer() {
-        let mut timeout = AdaptiveTimeout::between(Duration::from_millis(100), Duration::from_millis(500));
+        let options = Options::new("k", 1, "", Default::default());
+        let mut timeout = AdaptiveTimeout::between(Duration::from_millis(100), Duration::from_millis(500), &options);
         let expired = [(); 4].map(|()| {
             timeout.note_duration(timeout.get());
             timeout.get().as_millis()

@@ -52,6 +52,8 @@ pub(crate) const RELEASE_HEADER: &str = "x-brigade-release";
 pub(crate) const SIDELINE_HEADER: &str = "x-brigade-sideline";
 /// Present in a leadership transfer if the leader has abdicated, and so will send no more entries.
 pub(crate) const ABDICATED_HEADER: &str = "x-brigade-abdicated";
+/// Present if the sender of an append request can decode `AppendResponse::HintedConflict`.
+pub(crate) const HINTS_HEADER: &str = "x-brigade-hints";
 /// The kitchen time according to the sender, in milliseconds. Empty if the cluster's clock may not have run continuously.
 pub(crate) const CLOCK_HEADER: &str = "x-brigade-clock";
 /// The sender's vote in JSON, sent with a snapshot.

@@ -53,7 +53,7 @@ fn copy_of(node: &RaftNode, dir: &Path) -> PathBuf {
 /// Restores the backup on the first node of a new cluster.
 async fn restored(copy: &Path, incarnation: Option<u32>) -> (Cluster, Restored) {
     let cluster = Cluster::reserve(3, |_| ()).await;
-    let restored = restore(copy, &cluster.options(1), incarnation).unwrap();
+    let restored = restore(copy, &cluster.options(1), incarnation, &[]).unwrap();
     (cluster, restored)
 }
 
@@ -183,7 +183,8 @@ async fn invalid_restore_is_rejected_and_writes_nothing() {
     old.stop_all().await;
     let new = Cluster::reserve(3, |_| ()).await;
     let good = new.options(1);
-    let refusal = |options: &brigade_replica::Options, incarnation| restore(&copy, options, incarnation).unwrap_err();
+    let refusal =
+        |options: &brigade_replica::Options, incarnation| restore(&copy, options, incarnation, &[]).unwrap_err();
     assert!(matches!(refusal(&new.options(2), None), Error::NotFirst { node: 2, first: 1 }));
     assert!(matches!(refusal(&good, Some(1)), Error::Incarnation { given: 1, above: 1 }));
     let foreign = brigade_replica::Options { cluster: "other".to_owned(), ..good.clone() };
@@ -202,7 +203,7 @@ async fn invalid_restore_is_rejected_and_writes_nothing() {
     assert!(!good.data_dir.exists());
     fs::write(&copy, &bytes).unwrap();
     fs::create_dir_all(good.data_dir.join("lost+found")).unwrap();
-    restore(&copy, &good, None).expect("a new volume counts as empty");
+    restore(&copy, &good, None, &[]).expect("a new volume counts as empty");
 }
 
 fn files(dir: &Path) -> Vec<(PathBuf, u64)> {
