@@ -61,6 +61,7 @@ impl Upgrade {
             return Ok(());
         }
         info!("The adapter is restarting with the new program");
+        brigade_host::task::disarm_watchdog();
         Err(self.program.start_instead(std::env::args_os().skip(1)))
     }
 }

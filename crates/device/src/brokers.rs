@@ -70,6 +70,14 @@ impl Brokers {
         (BACK_OFF_MS.0 << self.failures).min(BACK_OFF_MS.1)
     }
 
+    /// Call this after `switch`, if a standby has been waiting for `url` to accept it. A new connection would probably wait there too.
+    pub(crate) fn skip_if_hanging(&mut self, url: &str, waited_ms: Millis) {
+        let is_hanging = waited_ms >= CONNECT_MS.0 && self.current() == url;
+        if is_hanging && let Some(next) = self.list_others().first().map(|next| (*next).to_owned()) {
+            self.select(&next);
+        }
+    }
+
     /// Call this after `switch`, if the device uses its standby connection instead.
     pub(crate) fn select(&mut self, url: &str) {
         self.current = self.urls.iter().position(|known| known == url).unwrap_or(self.current);
@@ -119,6 +127,17 @@ mod tests {
         assert_eq!([5_000, 5_100, 5_300, 5_700, 6_500].map(|now| brokers.switch(now)), [100, 200, 400, 800, 1_000]);
         brokers.note_connection(7_000);
         assert_eq!(brokers.switch(7_010), 1_000, "a broker that closes the connection at once is not retried quickly");
+    }
+
+    #[test]
+    fn broker_that_keeps_standby_waiting_is_skipped() {
+        let choose = |(url, waited_ms)| {
+            let mut brokers = Brokers::new(urls("abc"));
+            brokers.switch(0);
+            brokers.skip_if_hanging(url, waited_ms);
+            brokers.current()
+        };
+        assert_eq!([("b", 500), ("b", 100), ("c", 500)].map(choose), ["c", "b", "b"]);
     }
 
     #[test]

@@ -280,7 +280,7 @@ impl<D: Device> Runtime<D> {
                 self.switch_broker(now);
             }
             Some(Event::Ended(error)) => {
-                info!(device.id = %self.options.device, %error, "Device {} lost the connection to its broker", self.options.device);
+                info!(device.id = %self.options.device, %error, "Device {} lost the connection to its broker {}", self.options.device, self.brokers.current());
                 if let (Some(link), Some(spare)) = (&self.link, &self.spare)
                     && (error.is_takeover() || spare.subscribed_at.is_none_or(|at| now < at + DISPLACEMENT_MS))
                 {
@@ -447,7 +447,9 @@ impl<D: Device> Runtime<D> {
         self.standby.note_switch();
         self.link = None;
         let delay_ms = draw_random() % (self.brokers.switch(now) + 1);
-        self.spare.take_if(|spare| spare.subscribed_at.is_none());
+        if let Some(unready) = self.spare.take_if(|spare| spare.subscribed_at.is_none()) {
+            self.brokers.skip_if_hanging(&unready.url, now - unready.dialled_at);
+        }
         self.retry_at = now + if self.spare.is_some() { 0 } else { delay_ms };
         let mut suggested = self.directory.brokers.borrow().clone();
         suggested.retain(|url| uses_tls(url) || !self.requires_tls);
