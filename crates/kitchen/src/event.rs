@@ -114,9 +114,20 @@ pub enum Event {
 }
 
 impl Event {
-    /// Returns a copy of a stored event whose text is readable.
-    pub fn render(&self) -> Self {
+    /// Returns a copy of a stored event without a guest's allergens and words.
+    pub fn without_guest(&self) -> Self {
         let mut event = self.clone();
+        if let Self::IncidentRaised { question, .. } = &mut event
+            && let Some(erased) = crate::message::erase_text(question)
+        {
+            *question = erased;
+        }
+        event
+    }
+
+    /// Returns a copy of a stored event whose text is readable. Every role and every log may see it.
+    pub fn render(&self) -> Self {
+        let mut event = self.without_guest();
         if let Self::DeviceChanged { why: text, .. }
         | Self::DeviceFailed { what: text, .. }
         | Self::IncidentRaised { question: text, .. }

@@ -225,9 +225,7 @@ impl Kitchen {
             Command::AddToken { new, first, actor } => {
                 self.tokens.add(new, *first, actor, entry.wall).map(|event| self.report_change(event))
             }
-            Command::RevokeToken { token, even_last, actor } => {
-                self.tokens.revoke(token, *even_last, actor).map(|event| self.report_change(Some(event)))
-            }
+            Command::RevokeToken { token, even_last, actor } => enrolment::end_access(self, token, *even_last, actor),
             Command::NoteTokenUse { token, hour } => self.tokens.note_use(token, *hour),
             Command::NoteAuditSent { upto } => Ok(self.audit.note_sent(*upto)),
             Command::ChangeWebhook(change) => self.webhooks.change(change, &self.clock),
@@ -264,7 +262,10 @@ impl Kitchen {
             Command::JudgeDevice { device, life, named } => devices::judge_device(self, device, *life, named),
             Command::DeadlinesDue => work::handle_deadlines(self),
             Command::FollowBackend(answer) => backend::follow_backend(self, answer, archive),
-            Command::TakeAssignment(assigned) => backend::take_assignment(self, assigned, archive),
+            Command::TakeAssignment(assigned) => {
+                orders::guests::erase_late_assignment(self, &assigned.id, archive);
+                backend::take_assignment(self, assigned, archive)
+            }
         }
     }
 

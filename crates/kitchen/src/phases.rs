@@ -64,10 +64,12 @@ fn await_batch(kitchen: &mut Kitchen) {
 }
 
 fn advance_time(kitchen: &mut Kitchen, index: u64, entry: &Entry) {
+    let before = kitchen.clock;
     kitchen.clock.advance(index, entry);
     if kitchen.is_outdated() {
         return migrate::migrate_rows(kitchen, entry);
     }
+    orders::guests::note_clock_step(kitchen, before);
     orders::count_outage(kitchen);
     orders::turn_day(kitchen);
 }

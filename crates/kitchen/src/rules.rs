@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use super::command::Command;
 use super::enrolment::EnrolmentChange;
+use super::orders::guests::GuestChange;
 use super::orders::printing::{PrintStep, PrinterFault};
 use super::{Decision, OrderChange};
 
@@ -42,6 +43,12 @@ impl Rules {
     pub const STOPPING_LOCKS: Self = Self(12);
     /// The nodes' files give a stored setting only its first value, and a command changes it (`enrolment::settings`).
     pub const STORED_SETTINGS: Self = Self(12);
+    /// An erasure reaches every copy of a guest, and a new kitchen has a retention (`orders::guests`).
+    pub const ERASURES: Self = Self(12);
+    /// The kitchen has a key that seals its backups (`enrolment::recovery`).
+    pub const SEALED_BACKUPS: Self = Self(12);
+    /// The backend brings back the ready orders, numbers and prices that a restore has lost (`orders::counter::recovering`).
+    pub const HEALED_RESTORES: Self = Self(12);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(12);
 }
@@ -81,6 +88,12 @@ predicates! {
     returns_removals_to_robots: Self::STOPPING_LOCKS,
     /// A stored setting no longer follows the nodes' files.
     stores_settings: Self::STORED_SETTINGS,
+    /// An erasure covers the reasons that people have typed, and the food-safety records omit them.
+    erases_traces: Self::ERASURES,
+    /// An order keeps the backend's prices, and a restored kitchen asks for its ready orders and skips the numbers in use.
+    heals_with_backend: Self::HEALED_RESTORES,
+    /// A revoked token takes the sign-in links for and by its owner with it.
+    ends_links_with_access: Self(12),
     /// The retention spares an order that has been assigned again, or opened again.
     spares_repeated_orders: Self(12),
     /// Orders that are written together are planned together (`NewOrder::is_followed`).
@@ -109,8 +122,14 @@ impl Command {
         match self {
             Self::ChangeOrder { change: OrderChange::Confirm(_), .. } => Rules::DOUBTS,
             Self::TakeAssignment(assigned) if assigned.is_restored => Rules::DOUBTS,
+            Self::TakeAssignment(assigned) if !assigned.sale.is_empty() || assigned.ready_age_ms.is_some() => {
+                Rules::HEALED_RESTORES
+            }
+            Self::FollowBackend(answer) if answer.since_backup.is_some() => Rules::HEALED_RESTORES,
             Self::DecideIncident { decision: Decision::Keep | Decision::Remove, .. } => Rules::KEPT_PRECAUTIONS,
             Self::ChangeEnrolment(EnrolmentChange::StoreSettings(_)) => Rules::STORED_SETTINGS,
+            Self::ChangeGuests(GuestChange::EraseTraces { .. }) => Rules::ERASURES,
+            Self::ChangeEnrolment(EnrolmentChange::ChangeRecoveryKey(_)) => Rules::SEALED_BACKUPS,
             Self::PlaceOrder(new) if new.is_followed => Rules(12),
             Self::FollowRecipe(_) => Rules::FOLLOWED_RECIPES,
             Self::RecordPrinting(PrintStep::Judge(Some(PrinterFault::LabelWaits | PrinterFault::ShortLabel))) => {

@@ -147,6 +147,17 @@ impl Webhooks {
         }
     }
 
+    /// Removes a typed reason from the deliveries about an order.
+    pub(crate) fn erase_reasons_of(&mut self, order: &crate::OrderId) {
+        let own =
+            self.deliveries.iter().filter(|(_, it)| it.notice.reason.is_some() && it.notice.order == order.as_str());
+        for key in Vec::from_iter(own.map(|(key, _)| key.clone())) {
+            if let Some(Delivery { notice, .. }) = self.deliveries.rows.get_mut(&key) {
+                notice.reason = notice.reason.as_deref().and_then(crate::orders::guests::erase_reason);
+            }
+        }
+    }
+
     /// Skips the delivery numbers that may have been used since the backup was made.
     pub(crate) fn restart(&mut self) {
         if !self.is_empty() {

@@ -36,7 +36,7 @@ pub use period::Period;
 pub use replay::Replay;
 pub use report::{TABLES, build_report, write_csv, write_workbook};
 pub use source::Source;
-pub use timeline::build_timeline;
+pub use timeline::{build_timeline, build_timeline_without_guest};
 pub use wording::format_duration;
 
 /// Why history can't be read.

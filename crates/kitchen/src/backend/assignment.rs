@@ -1,5 +1,6 @@
 //! Message types for the main backend, and the kitchen's view of the backend's state.
 
+use brigade_types::sale::Sale;
 use serde::{Deserialize, Serialize};
 
 use crate::Item;
@@ -40,6 +41,18 @@ pub struct BackendAnswer {
     pub cancelled: Vec<(OrderId, u64, String)>,
     /// Backend configuration version that takes effect with this response.
     pub configuration: Option<ConfigurationVersion>,
+    /// Present once after a restore, when the backend has sent the READY orders again. Since rules version 12.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub since_backup: Option<SinceBackup>,
+}
+
+/// The backend's knowledge of the counter since the backup.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SinceBackup {
+    /// The orders that were handed out, with their assignment numbers.
+    pub collected: Vec<(OrderId, u64)>,
+    /// The highest daily number that a guest may hold.
+    pub highest_number: u32,
 }
 
 /// A version of the backend's configuration.
@@ -87,6 +100,12 @@ pub struct AssignedOrder {
     /// True if the backend took the order from a backup of its database. Since rules version 12.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub is_restored: bool,
+    /// Since rules version 12.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub sale: Sale,
+    /// Present if this kitchen had made the order before it was restored: the age of its food. Since rules version 12.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ready_age_ms: Option<Millis>,
 }
 
 /// The kitchen's view of the main backend.
@@ -104,6 +123,9 @@ pub struct BackendStanding {
     /// True from the switch to rules version 12 until the backend has sent its recipes again (`following::Occasion::Baseline`).
     #[serde(skip_serializing_if = "crate::is_zero")]
     pub needs_baseline: bool,
+    /// True from a restore until the backend has listed the orders that it has as READY.
+    #[serde(skip_serializing_if = "crate::is_zero")]
+    pub needs_ready: bool,
     /// Number of outcomes dropped because the feed was full. Only escalations and kitchen status changes are ever dropped.
     pub dropped: u64,
 }

@@ -11,8 +11,8 @@
 
 use super::assignment::{AssignedOrder, Assignment, BackendAnswer};
 use super::feed::News;
-use crate::command::{NewOrder, Reply, Source};
-use crate::ids::OrderId;
+use crate::command::{NewOrder, PROMISE_MS_MAX, Reply, Source};
+use crate::ids::{Millis, OrderId};
 use crate::message::{Denial, Message, OrderReason};
 use crate::orders::order::archived_order;
 use crate::orders::order::{Order, OrderStatus};
@@ -28,6 +28,10 @@ pub(crate) fn follow_backend(
     archive: &dyn Archive,
 ) -> Result<Reply, Denial> {
     kitchen.feed.note_answer(answer);
+    if let Some(news) = &answer.since_backup {
+        news.collected.iter().for_each(|(order, number)| orders::repeat_hand_out(kitchen, order, *number, archive));
+        orders::numbering::skip_beyond(kitchen, news.highest_number);
+    }
     // Process revocations before acknowledgements. Otherwise, an acknowledgement could allow an order to start even though it now
     // belongs to another kitchen.
     for (order, assignment) in &answer.revoked {
@@ -73,6 +77,9 @@ pub(crate) fn take_assignment(
     archive: &dyn Archive,
 ) -> Result<Reply, Denial> {
     kitchen.feed.standing.known = true;
+    if let Some(age_ms) = assigned.ready_age_ms {
+        return take_ready_order(kitchen, assigned, age_ms, archive);
+    }
     if let Some((status, reason)) = known_assignment(kitchen, assigned, archive) {
         report_assignment_status(kitchen, &assigned.id, assigned.assignment, status, &reason);
         return Ok(Reply::Unchanged);
@@ -82,28 +89,10 @@ pub(crate) fn take_assignment(
     }
     let (promise_ms, late_ms) =
         orders::time_assignment(kitchen, assigned.ready_wall, assigned.promise_ms, assigned.late_ms);
-    let new = NewOrder {
-        id: assigned.id.clone(),
-        items: assigned.items.clone(),
-        note: assigned.note.clone(),
-        priority: assigned.priority,
-        promise_ms: Some(promise_ms),
-        ticket: assigned.ticket.clone(),
-        ready_wall: assigned.ready_wall,
-        allergy: assigned.allergy.clone(),
-        consent: None,
-        shown_conflicts: Default::default(),
-        handover: assigned.handover.clone(),
-        is_followed: false,
-    };
+    let new = describe_order(assigned, promise_ms);
     match orders::admit(kitchen, &new, Source::Backend) {
         Ok(()) => {
-            orders::add_order(kitchen, &new, Some(Assignment::new(assigned.assignment)), None);
-            kitchen.orders.keep_receipt(&new.id, &assigned.receipt);
-            if assigned.is_restored {
-                kitchen.orders.note_restored(&new.id);
-            }
-            orders::allergies::follow_notes(kitchen, &new.id, archive);
+            add_assigned_order(kitchen, assigned, &new, archive);
             orders::note_late_arrival(kitchen, &new.id, late_ms);
             Ok(Reply::Placed { number: kitchen.index(), created: true })
         }
@@ -113,6 +102,51 @@ pub(crate) fn take_assignment(
             Err(denial)
         }
     }
+}
+
+fn describe_order(assigned: &AssignedOrder, promise_ms: Millis) -> NewOrder {
+    NewOrder {
+        note: assigned.note.clone(),
+        priority: assigned.priority,
+        promise_ms: Some(promise_ms),
+        ticket: assigned.ticket.clone(),
+        ready_wall: assigned.ready_wall,
+        allergy: assigned.allergy.clone(),
+        handover: assigned.handover.clone(),
+        ..NewOrder::new(assigned.id.clone(), assigned.items.clone())
+    }
+}
+
+fn add_assigned_order(kitchen: &mut Kitchen, assigned: &AssignedOrder, new: &NewOrder, archive: &dyn Archive) {
+    orders::add_order(kitchen, new, Some(Assignment::new(assigned.assignment)), None, &assigned.sale);
+    kitchen.orders.keep_receipt(&new.id, &assigned.receipt);
+    if assigned.is_restored || assigned.ready_age_ms.is_some() {
+        kitchen.orders.note_restored(&new.id);
+    }
+    orders::allergies::follow_notes(kitchen, &new.id, archive);
+}
+
+/// Puts an order back on the counter that this kitchen has made after its backup.
+fn take_ready_order(
+    kitchen: &mut Kitchen,
+    assigned: &AssignedOrder,
+    age_ms: Millis,
+    archive: &dyn Archive,
+) -> Result<Reply, Denial> {
+    // The backup may have the order as open, with older items, or as returned under an earlier assignment.
+    let is_outdated = |known: &Order| {
+        let is_unfinished = known.status.is_open() || known.status == OrderStatus::Returned;
+        is_unfinished && known.assignment.is_some() && known.reopened.is_none() && !known.is_erased
+    };
+    if kitchen.orders.find_known(&assigned.id, archive).is_some_and(|known| !is_outdated(&known)) {
+        return Ok(Reply::Unchanged);
+    }
+    let new = describe_order(assigned, assigned.promise_ms.min(PROMISE_MS_MAX));
+    orders::check_recoverable(kitchen, &new)?;
+    orders::abandon_order(kitchen, &new.id, OrderStatus::Returned, OrderReason::Revoked);
+    add_assigned_order(kitchen, assigned, &new, archive);
+    orders::put_on_counter(kitchen, &new.id, age_ms);
+    Ok(Reply::Placed { number: kitchen.index(), created: true })
 }
 
 /// If the kitchen already has an order with this ID, returns the status to report to the backend. If the existing order is a local one,

@@ -3,7 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use crate::ids::{DeviceId, Millis, OrderId};
+use crate::orders::guests::erase_reason;
 use crate::orders::order::OrderStatus;
+use crate::personal::erase_guest;
 use crate::state::clock::Clock;
 use crate::state::meta::keeps_in_meta;
 use crate::state::table::{Table, owns_rows};
@@ -119,10 +121,23 @@ impl Feed {
         self.rows.insert(self.last, Outcome { number: self.last, at: clock.now(), wall: clock.wall(), news });
     }
 
+    /// Removes an order's guest from the notifications that still wait.
+    pub(crate) fn erase_guest_of(&mut self, id: &OrderId) {
+        let is_own =
+            |it: &&Outcome| matches!(&it.news, News::Order { order, .. } | News::Items { order, .. } if order == id);
+        for mut outcome in Vec::from_iter(self.values().filter(is_own).filter_map(|it| erase_guest(it).ok())) {
+            if let News::Order { reason: text, .. } | News::Items { refusal: text, .. } = &mut outcome.news {
+                *text = text.as_deref().and_then(erase_reason);
+            }
+            self.rows.insert(outcome.number, outcome);
+        }
+    }
+
     /// Updates the lease, the stored log index and the configuration version. A delayed response never moves them back.
     pub(super) fn note_answer(&mut self, answer: &BackendAnswer) {
         let standing = &mut self.standing;
         standing.known = true;
+        standing.needs_ready &= answer.since_backup.is_none();
         standing.lease_until = standing.lease_until.max(answer.lease_until);
         standing.logged = standing.logged.max(answer.logged.unwrap_or(0));
         if let Some(followed) = answer.configuration.as_ref().filter(|f| f.version >= standing.configuration.version) {
@@ -135,6 +150,11 @@ impl Feed {
     pub(crate) fn request_baseline(&mut self) {
         let applied = &self.standing.configuration;
         self.standing.needs_baseline = applied.version > 0 && applied.refused.is_none();
+    }
+
+    /// Asks the backend for the orders that have become READY since the backup.
+    pub(crate) fn request_ready_orders(&mut self) {
+        self.standing.needs_ready = true;
     }
 
     /// Ends the assignment lease at `now`, unless it has already ended.

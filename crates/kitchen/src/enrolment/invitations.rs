@@ -69,6 +69,12 @@ impl Invitation {
         self.added_wall.saturating_add(self.new.life_ms)
     }
 
+    /// Returns true if the invitation is for this token's owner, or was made by them.
+    fn involves(&self, owner: &str) -> bool {
+        matches!(&self.new.purpose, Purpose::Person { name, .. } if name == owner)
+            || self.added_by.split(':').next() == Some(owner)
+    }
+
     /// Fails if the invitation admits nobody else.
     pub fn check_open(&self, wall: u64) -> Result<(), EnrolmentRefusal> {
         match () {
@@ -140,6 +146,27 @@ impl Invitations {
     fn find(&self, id: &TokenId) -> Result<&Invitation, EnrolmentRefusal> {
         self.rows.get(id).ok_or_else(|| EnrolmentRefusal::UnknownInvitation { invitation: id.clone() })
     }
+}
+
+/// Revokes a token, its owner's unused sign-in links, and the unused invitations that they have made.
+pub(crate) fn end_access(
+    kitchen: &mut Kitchen,
+    token: &TokenId,
+    even_last: bool,
+    actor: &str,
+) -> Result<Reply, Denial> {
+    let owner = kitchen.tokens.get(token).map(|token| token.new.name.clone());
+    let event = kitchen.tokens.revoke(token, even_last, actor)?;
+    if let Some(owner) = owner.filter(|_| kitchen.rules().ends_links_with_access()) {
+        let invitations = &mut kitchen.enrolment.invitations;
+        // The expiry is ignored, because a wrong clock could undo it.
+        let is_unused = |it: &Invitation| it.claims.len() < it.new.uses_max as usize;
+        let own = invitations.values().filter(|it| is_unused(it) && it.involves(&owner));
+        for id in Vec::from_iter(own.map(|it| it.new.id.clone())) {
+            invitations.revoke(&id)?;
+        }
+    }
+    Ok(kitchen.report_change(Some(event)))
 }
 
 /// Admits a newcomer. A retry succeeds even after the invitation has expired, unless the access that it granted has ended since.

@@ -110,8 +110,7 @@ pub(super) fn forget(kitchen: &mut Kitchen, node: NodeId) -> Reply {
     }
     kitchen.enrolment.common.update(|common| common.settings.forget(node));
     // An admin may already have revoked the token.
-    let event = kitchen.tokens.revoke(&name_token(node), true, ACTOR).ok();
-    kitchen.report_change(event);
+    drop(super::end_access(kitchen, &name_token(node), true, ACTOR));
     Reply::Done
 }
 

@@ -1,11 +1,12 @@
 //! Admits machines and people by invitation, and stores the settings that all nodes follow.
 //!
-//! The state contains only hashes of codes, tokens and broker passwords. The exception is the token for the backend, which the kitchen must
-//! send. The keys of the certificate authorities never enter the log, so a backup does not contain them.
+//! The state contains only hashes of codes, tokens and broker passwords. The exceptions are the token for the backend, which the kitchen must
+//! send, and the recovery key. The keys of the certificate authorities never enter the log, so a backup does not contain them.
 
 mod invitations;
 mod members;
 mod pairing;
+mod recovery;
 mod refusal;
 mod settings;
 
@@ -18,12 +19,13 @@ use crate::message::{Denial, Detail, Message};
 use crate::state::table::{Table, owns_rows};
 use crate::{DeviceId, Kitchen, NodeId, Reply, TokenHash, TokenId};
 
-pub(crate) use invitations::Invitations;
 pub use invitations::{INVITATIONS_MAX, Invitation, NewInvitation, Purpose};
+pub(crate) use invitations::{Invitations, end_access};
 pub(crate) use members::Members;
 pub use members::{Member, NewMember, Timers};
 pub use pairing::Pairing;
 pub(crate) use pairing::Pairings;
+pub use recovery::StoredKey;
 pub use refusal::EnrolmentRefusal;
 pub use settings::{BACKEND, NodeSettings, OPEN, STORE, SettingsChange, SharedSettings, Source, UNSET, find_unit};
 
@@ -66,6 +68,7 @@ pub enum EnrolmentChange {
         settings: NodeSettings,
     },
     StoreSettings(SettingsChange),
+    ChangeRecoveryKey(StoredKey),
 }
 
 /// The machine or person that uses an invitation.
@@ -109,6 +112,8 @@ pub(crate) struct Common {
     backend: Option<BackendLink>,
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     settings: SharedSettings,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    recovery_key: Option<StoredKey>,
 }
 
 /// A table with at most one row.
@@ -165,6 +170,11 @@ impl Enrolment {
         self.common.get(&0)?.backend.as_ref()
     }
 
+    /// Returns None under rules version 11, whose release can't open a sealed backup.
+    pub fn recovery_key(&self) -> Option<&StoredKey> {
+        self.common.get(&0)?.recovery_key.as_ref()
+    }
+
     pub fn settings(&self) -> Option<&SharedSettings> {
         Some(&self.common.get(&0)?.settings)
     }
@@ -209,6 +219,7 @@ pub(crate) fn change_enrolment(
             kitchen.enrolment.common.update(|common| common.settings.note(*node, settings));
             Ok(Reply::Done)
         }
+        EnrolmentChange::ChangeRecoveryKey(key) => Ok(recovery::change_key(kitchen, key)),
         EnrolmentChange::StoreSettings(change) => {
             kitchen.enrolment.common.update(|common| {
                 if common.settings.store(change) {
@@ -228,7 +239,8 @@ pub(crate) fn forget_machines(kitchen: &mut Kitchen) {
     let old = std::mem::take(&mut kitchen.enrolment);
     let mut settings = old.settings().cloned().unwrap_or_default();
     settings.reopen();
-    let kept = Common { backend: old.backend().cloned(), settings, ..Common::default() };
+    let recovery_key = old.recovery_key().cloned();
+    let kept = Common { backend: old.backend().cloned(), settings, recovery_key, ..Common::default() };
     if kept != Common::default() {
         kitchen.enrolment.common.update(|common| *common = kept);
     }
@@ -257,6 +269,7 @@ impl EnrolmentChange {
             Self::RegisterFounder { .. }
             | Self::ConfirmNode { .. }
             | Self::ForgetNode { .. }
+            | Self::ChangeRecoveryKey(_)
             | Self::NoteSettings { .. } => return None,
         };
         Some((action, object, detail.map(Into::into)))

@@ -116,7 +116,12 @@ pub(crate) fn note_words(kitchen: &mut Kitchen, task: &TaskReport) {
 }
 
 pub(crate) fn note_answer(kitchen: &mut Kitchen, id: u64, ending: &Ending) {
-    let incident = kitchen.incidents.get(&id).filter(|incident| incident.question.find_concern() != (None, None));
+    // An erasure finds an answer's record in the audit log through this note.
+    let names_orders = |incident: &&Incident| match incident.question {
+        Question::AllergenAdded(_) => kitchen.rules().erases_traces(),
+        ref other => other.find_concern() != (None, None),
+    };
+    let incident = kitchen.incidents.get(&id).filter(names_orders);
     if let Some(mut incident) = incident.cloned().map(Box::new) {
         // The journal outlasts the data about a guest.
         if let Question::AllergyUnread { words, .. } = &mut incident.question {
@@ -128,6 +133,13 @@ pub(crate) fn note_answer(kitchen: &mut Kitchen, id: u64, ending: &Ending) {
 }
 
 impl Question {
+    /// Returns true if the question is about this order, or about one of its pizzas.
+    pub fn concerns(&self, order: &Order) -> bool {
+        let (id, pizza) = self.find_concern();
+        let had = |pizza: PizzaId| pizza.order == order.number || order.discarded.iter().any(|old| old.pizza == pizza);
+        id == Some(&order.id) || pizza.is_some_and(had)
+    }
+
     /// Returns the order and the pizza that the question names.
     pub fn find_concern(&self) -> (Option<&OrderId>, Option<PizzaId>) {
         match self {

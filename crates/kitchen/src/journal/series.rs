@@ -33,6 +33,11 @@ impl Series {
         self.read_position(key).map(|(wall, _)| wall)
     }
 
+    /// Like `read_wall`, for the log index.
+    pub(crate) fn read_index(self, key: &[u8]) -> Option<u64> {
+        self.read_position(key).map(|(_, index)| index)
+    }
+
     fn key(self, (wall, index): Position) -> Vec<u8> {
         [self.prefix(), &wall.to_be_bytes(), &index.to_be_bytes()].concat()
     }

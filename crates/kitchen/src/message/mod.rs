@@ -71,6 +71,13 @@ pub fn render_text(stored: &str) -> String {
     Message::decode(stored).map_or_else(|| stored.to_owned(), |message| message.to_string())
 }
 
+/// Returns a code without the guest's allergens and words. None for a text that is not a code, which a person may have typed.
+pub(crate) fn erase_text(stored: &str) -> Option<String> {
+    let message = Message::decode(stored).filter(|message| !matches!(message, Message::Verbatim(_)))?;
+    let erased = crate::personal::erase_guest(&message).ok()?;
+    Some(if erased == message { stored.to_owned() } else { erased.store() })
+}
+
 /// Returns an incident's stored ending as a food-safety record words it. The record's hash covers the exported line, so the wording is part
 /// of the record format, and can't be chosen on reading.
 pub(crate) fn word_for_record(ending: &str) -> Cow<'_, str> {

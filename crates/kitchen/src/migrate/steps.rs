@@ -7,7 +7,7 @@ use crate::{Kitchen, Rules, journal, orders};
 type Step = (Rules, fn(&mut Kitchen));
 
 /// The steps are in the order in which they run. That order is part of the rules.
-const STEPS: [Step; 9] = [
+const STEPS: [Step; 10] = [
     (Rules(4), |kitchen| kitchen.audit.begin_sections()),
     (Rules(9), journal::begin_journal),
     (Rules(10), begin_figures),
@@ -16,6 +16,7 @@ const STEPS: [Step; 9] = [
     (Rules(8), recount_portions),
     (Rules::FOLLOWED_RECIPES, |kitchen| kitchen.feed.request_baseline()),
     (Rules::DOUBTS, doubt_restored_orders),
+    (Rules::ERASURES, orders::guests::begin_retention),
     (Rules(8), assume_outage),
 ];
 

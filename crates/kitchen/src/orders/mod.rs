@@ -32,12 +32,13 @@ pub(crate) use cooking::stranded::{give_up_stranded_orders, report_stranded_orde
 pub(crate) use counter::Counter;
 pub(crate) use counter::holding::{Holding, ask_about_held_pizzas, check_holding_decision, follow_holding_decision};
 pub(crate) use counter::late_hand_outs::measure_holding_age;
+pub(crate) use counter::recovering::{check_recoverable, put_on_counter};
 pub(crate) use counter::sides::{finish_orders_without_pizzas, update_sides};
 pub(crate) use intake::cancelling::cancel_order;
 pub(crate) use intake::changes::change_order;
 pub(crate) use intake::closing::{abandon_order, fail_order, return_due_at, return_orders};
 pub(crate) use intake::days::review_day_start;
-pub(crate) use intake::handing_out::collect_order;
+pub(crate) use intake::handing_out::{collect_order, repeat_hand_out};
 pub(crate) use intake::identity::{cancel_or_remember, measure_age};
 pub(crate) use intake::later::{check_room, compute_installed_rate, review_scheduled_orders, time_assignment};
 pub(crate) use intake::numbering::{Numbering, set_business_day, turn_day};

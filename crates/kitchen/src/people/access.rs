@@ -25,7 +25,7 @@ const HOUR_MS: u64 = 3_600_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
-    /// Can read everything, but change nothing.
+    /// Can read everything except the data about guests, and change nothing.
     Viewer,
     /// Can operate the kitchen.
     Operator,
@@ -120,6 +120,9 @@ pub struct Token {
     /// True for a root token that an invitation has granted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_root: bool,
+    /// True for a token from a backup, which may have been revoked since. It grants nothing until it is added again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_suspended: bool,
 }
 
 impl Token {
@@ -131,7 +134,7 @@ impl Token {
     /// Returns true for an admin token that never expires. If only one such token is left, it is protected from revocation, so that
     /// administrators can't lock themselves out.
     fn is_lasting_admin(&self) -> bool {
-        self.new.role == Role::Admin && self.new.life_ms.is_none()
+        self.new.role == Role::Admin && self.new.life_ms.is_none() && !self.is_suspended
     }
 }
 
@@ -180,9 +183,12 @@ pub(crate) struct Tokens {
 owns_rows!(Tokens, TokenId, Token);
 
 impl Tokens {
-    /// Adds a token. The request is idempotent. If `first` is true, the token is added only if the kitchen has no permanent admin
+    /// Adds a token, or ends its suspension. The request is idempotent. If `first` is true, the token is added only if the kitchen has no permanent admin
     /// token yet. Returns None if nothing has changed.
     pub(crate) fn add(&mut self, new: &NewToken, first: bool, actor: &str, wall: u64) -> Result<Option<Event>, Denial> {
+        if let Some(known) = self.rows.get(&new.id).filter(|known| known.is_suspended && known.new == *new) {
+            return Ok(Some(self.keep(known.clone(), actor)));
+        }
         new.check()?;
         if first && self.has_lasting_admin() {
             return Ok(None);
@@ -206,9 +212,23 @@ impl Tokens {
 
     fn insert(&mut self, new: NewToken, is_root: bool, actor: &str, added_wall: u64) -> Event {
         let (token, name, role, added_by) = (new.id.clone(), new.name.clone(), new.role, actor.to_owned());
-        let row = Token { new, added_wall, added_by, used_hour: None, places_orders: false, is_root };
+        let row =
+            Token { new, added_wall, added_by, used_hour: None, places_orders: false, is_root, is_suspended: false };
         self.rows.insert(token.clone(), row);
         Event::TokenAdded { token, name, role, actor: actor.to_owned() }
+    }
+
+    fn keep(&mut self, known: Token, actor: &str) -> Event {
+        let NewToken { id, name, role, .. } = known.new.clone();
+        self.rows.insert(id.clone(), Token { is_suspended: false, ..known });
+        Event::TokenAdded { token: id, name, role, actor: actor.to_owned() }
+    }
+
+    /// Suspends every token. A backup can't know which were revoked after it.
+    pub(crate) fn suspend_all(&mut self) {
+        for token in Vec::from_iter(self.rows.values().cloned()) {
+            self.rows.insert(token.new.id.clone(), Token { is_suspended: true, ..token });
+        }
     }
 
     fn check_room_for(&self, new: &NewToken) -> Result<(), Denial> {

@@ -119,6 +119,7 @@ pub(crate) fn record_request(
     for description in describe(&entry.command).into_iter().chain(describe_withdrawals(&entry.command)).chain(accepted)
     {
         let record = build_record(kitchen, entry, asked, result, description);
+        let record = crate::orders::guests::erase_late_record(kitchen, record, archive);
         kitchen.scratch.archive.extend(kitchen.audit.append(&record, archive));
     }
 }
@@ -253,7 +254,9 @@ fn describe(command: &Command) -> Option<Description> {
         | Command::RecordClearReport { .. }
         | Command::RecordUnclearReport { .. }
         | Command::NoteStandstill { .. }
-        | Command::ChangeGuests(GuestChange::Expire { .. } | GuestChange::FollowChain { .. })
+        | Command::ChangeGuests(
+            GuestChange::Expire { .. } | GuestChange::FollowChain { .. } | GuestChange::EraseTraces { .. },
+        )
         | Command::RecordPrinting(_)
         | Command::JudgeDevice { .. }
         | Command::DeadlinesDue

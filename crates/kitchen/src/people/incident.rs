@@ -198,6 +198,12 @@ impl Question {
             Self::RobotInTheWay { robot, place, may_go_home: true } => format!(
                 "{robot} has stopped, and may still be in {place}. Keep away: it moves out by itself once it works, and no hold or other incident keeps it there. Or switch it to manual mode, move it out, then choose `resolved`"
             ),
+            Self::AllergyConflict { order, conflicts } if conflicts.is_empty() => {
+                format!("Order {order} must not be handed out. Ask its guest, then choose `remake`, `write_off` or `hand_out`")
+            }
+            Self::AllergenServed { order, conflicts } if conflicts.is_empty() => {
+                format!("Order {order} has been handed out. Warn its guest now, then choose `resolved`")
+            }
             Self::AllergyConflict { order, conflicts } => format!(
                 "The guest of order {order} has an allergy, but {}. Ask them, then choose `remake`, `write_off` or `hand_out`",
                 describe_conflicts(conflicts)
@@ -320,6 +326,24 @@ pub struct Incident {
     /// True while no person has said that they will reach in. Only in a guarded cell.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub awaits_claim: bool,
+}
+
+impl Incident {
+    /// Returns a copy without a guest's allergens and words, and without the reason for an answer about an order.
+    pub fn without_guest(&self) -> Self {
+        let mut erased = self.clone();
+        match &mut erased.question {
+            Question::AllergyConflict { conflicts, .. } | Question::AllergenServed { conflicts, .. } => {
+                conflicts.clear()
+            }
+            Question::AllergyUnread { words, .. } => words.clear(),
+            Question::AllergenAdded(_) => {}
+            other if other.find_concern() == (None, None) => return erased,
+            _ => {}
+        }
+        erased.answer.iter_mut().for_each(|answer| answer.reason.clear());
+        erased
+    }
 }
 
 /// Resolution of an incident.

@@ -70,7 +70,22 @@ impl Incidents {
         kept.into_iter().for_each(|incident| self.insert(incident));
     }
 
-    /// Removes a guest's words and allergens from the questions about their order.
+    fn list_about(&self, order: &crate::Order) -> Vec<Incident> {
+        self.rows.values().filter(|incident| incident.question.concerns(order)).cloned().collect()
+    }
+
+    /// Removes a guest's words and allergens, and the typed reasons, from the questions about their order and its pizzas.
+    pub(crate) fn erase_answers_about(&mut self, order: &crate::Order) {
+        let names_order = |it: &&Incident| matches!(&it.question, Question::AllergenAdded(added) if added.orders.contains_key(&order.id));
+        let shared = Vec::from_iter(self.rows.values().filter(names_order).cloned());
+        self.list_about(order).iter().chain(&shared).for_each(|incident| self.insert(incident.without_guest()));
+    }
+
+    pub(crate) fn remove_about(&mut self, order: &crate::Order) {
+        self.list_about(order).iter().for_each(|incident| self.remove(&incident.id));
+    }
+
+    /// Like `erase_answers_about`, under rules version 11.
     pub(crate) fn erase_guest_of(&mut self, order: &crate::OrderId) {
         let own = self.rows.values().filter(|incident| incident.question.find_concern().0 == Some(order));
         for erased in Vec::from_iter(own.filter_map(|incident| crate::personal::erase_guest(incident).ok())) {

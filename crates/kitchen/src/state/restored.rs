@@ -19,9 +19,13 @@ impl Kitchen {
         self.webhooks.restart();
         self.forget_work();
         enrolment::forget_machines(&mut self);
+        self.tokens.suspend_all();
+        self.numbering.note_restore();
+        self.feed.request_ready_orders();
         orders::restart_orders(&mut self);
         orders::doubts::doubt_restored_orders(&mut self);
         orders::allergies::review_allergies(&mut self, &super::rows::InMemory::new());
+        orders::report_stranded_orders(&mut self);
         menu::review_stock(&mut self);
         menu::ask_about_restored_menu(&mut self);
         // Round-trip the state through its rows to rebuild all derived data.

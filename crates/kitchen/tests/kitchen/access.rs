@@ -139,3 +139,33 @@ fn data_directory_without_tokens_can_be_opened() {
     assert_eq!(again.token(&id("t1")).map(|t| t.added_wall), Some(wall));
     assert_eq!(again, kitchen);
 }
+
+#[test]
+fn restored_token_is_suspended_until_it_is_added_again() {
+    let mut line = Line::bare();
+    (1..=2).for_each(|n| drop(add(&mut line, token("ann", Role::Admin, n))));
+    crate::doubts::restore(&mut line);
+    let list_suspended = |line: &Line| Vec::from_iter(line.kitchen().tokens().map(|token| token.is_suspended));
+    assert_eq!(list_suspended(&line), [true, true]);
+    assert_eq!(add(&mut line, token("ann", Role::Admin, 2)), Reply::Done);
+    assert_eq!(list_suspended(&line), [true, false]);
+    assert_eq!(revoke(&mut line, "t1", false), Reply::Done);
+}
+
+#[test]
+fn revocation_ends_unused_links_for_and_by_owner() {
+    let mut line = Line::bare();
+    add(&mut line, token("ann", Role::Operator, 1));
+    for (link, by, person) in
+        [("second", "root", "ann"), ("friend", "ann: at the till", "bob"), ("other", "root", "cleo")]
+    {
+        line.call_as(by, Role::Admin);
+        let purpose = serde_json::json!({ "person": { "name": person, "role": "operator", "is_root": false } });
+        let new =
+            serde_json::json!({ "id": link, "hash": hash(0), "purpose": purpose, "uses_max": 1, "life_ms": 60_000 });
+        crate::allergies::ask(&mut line, serde_json::json!({ "change_enrolment": { "invite": new } }));
+    }
+    revoke(&mut line, "t1", false);
+    let open = line.kitchen().enrolment().invitations().filter(|link| link.check_open(line.kitchen().wall()).is_ok());
+    assert_eq!(Vec::from_iter(open.map(|link| link.new.id.as_str())), ["other"]);
+}

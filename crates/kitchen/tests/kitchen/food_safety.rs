@@ -157,7 +157,7 @@ fn record_includes_operator_decisions() {
         line.pass(1_000);
     }
     let said = field(&lines(&line)[0], "incidents");
-    assert!(said.contains("judge-pizza: Good by ada ("), "{said}");
+    assert!(said.contains("judge-pizza: Good by ada") && !said.contains('('), "{said}");
     assert_chained(&line);
     line.assert_sound();
 }

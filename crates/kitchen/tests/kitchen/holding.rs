@@ -83,7 +83,7 @@ fn pizza_past_its_limit_leaves_only_by_decision_which_is_recorded() {
     line.decide(incident, Decision::HandOut);
     assert_eq!(list_records(&line, &["ended", "reason"]), ["PACKED", "HANDED_OUT PAST_HOLDING_LIMIT"]);
     let record = &list_records(&line, &["incidents", "ended_at"])[1];
-    assert!(record.contains("held for 61") && record.contains("by ada (I looked) 2023-"), "{record}");
+    assert!(record.contains("held for 61") && record.contains("by ada 2023-"), "{record}");
     line.assert_sound();
 }
 

@@ -83,6 +83,8 @@ fn new_hours_hand_back_backend_orders_outside_them_and_keep_local_ones() {
         ready_wall: Some(ready_wall),
         late_ms: 0,
         is_restored: false,
+        sale: Default::default(),
+        ready_age_ms: None,
         receipt: String::new(),
         handover: Default::default(),
     }));

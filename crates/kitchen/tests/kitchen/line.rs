@@ -292,6 +292,8 @@ impl Line {
             ready_wall: None,
             late_ms: 0,
             is_restored: false,
+            sale: Default::default(),
+            ready_age_ms: None,
             receipt: String::new(),
             allergy: Default::default(),
             handover: Default::default(),

@@ -81,6 +81,8 @@ fn stopped_kitchen_hands_scheduled_order_back_to_backend_only_when_nearly_due() 
         ready_wall,
         late_ms: 0,
         is_restored: false,
+        sale: Default::default(),
+        ready_age_ms: None,
         receipt: String::new(),
         handover: Default::default(),
     };

@@ -168,6 +168,8 @@ fn order_that_arrives_overdue_from_backend_waits_for_decision() {
         ready_wall,
         late_ms,
         is_restored: false,
+        sale: Default::default(),
+        ready_age_ms: None,
         receipt: String::new(),
         handover: Default::default(),
     };

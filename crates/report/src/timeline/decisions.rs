@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use brigade_api::Message;
 use brigade_kitchen::journal::Note;
-use brigade_kitchen::{Decision, Incident, Order, PizzaId, Question};
+use brigade_kitchen::{Decision, Incident, PizzaId, Question};
 
 use super::entry::Entry;
 use super::{Context, Subject};
@@ -16,16 +16,10 @@ pub(super) struct Asked<'a> {
     pub span: Range<u64>,
 }
 
-pub(super) fn concerns(question: &Question, order: &Order) -> bool {
-    let (id, pizza) = question.find_concern();
-    let had = |pizza: PizzaId| pizza.order == order.number || order.discarded.iter().any(|old| old.pizza == pizza);
-    id == Some(&order.id) || pizza.is_some_and(had)
-}
-
 pub(super) fn list_questions<'a>(subject: &'a Subject, context: &'a Context) -> Vec<Asked<'a>> {
     let ask = |incident: &'a Incident, decision, until| Asked { incident, decision, span: incident.raised_wall..until };
     let answered = context.notes.iter().filter_map(|(wall, note)| match note {
-        Note::Answered { incident, decision } if concerns(&incident.question, &subject.order) => {
+        Note::Answered { incident, decision } if incident.question.concerns(&subject.order) => {
             Some(ask(incident, decision.as_ref(), wall))
         }
         _ => None,
@@ -39,7 +33,7 @@ impl Asked<'_> {
         self.incident.question.find_concern().1.is_none_or(|own| own == pizza)
     }
 
-    pub(crate) fn describe(&self) -> Entry {
+    pub(crate) fn describe(&self, shows_guest: bool) -> Entry {
         let (question, answer) = (name_question(&self.incident.question), self.incident.answer.as_ref());
         let result = match (self.decision, answer) {
             (Some(decision), _) => format!("decision.{}", name_decision(decision)),
@@ -49,7 +43,10 @@ impl Asked<'_> {
         let signed = answer.filter(|answer| !answer.actor.is_empty());
         Entry::during("decision", self.span.clone(), Message::new(&format!("timeline.question.{question}")))
             .ending(Some(Message::new(&result)))
-            .quoting(signed.map(|answer| format!("{}: {}", answer.actor, answer.reason)))
+            .quoting(signed.map(|answer| match answer.reason.as_str() {
+                reason if shows_guest && !reason.is_empty() => format!("{}: {reason}", answer.actor),
+                _ => answer.actor.clone(),
+            }))
     }
 }
 

@@ -44,23 +44,40 @@ struct Context {
 
 /// Returns None for an unknown order. `now` is the present wall-clock time.
 pub fn build_timeline(source: &dyn Source, id: &OrderId, now: u64) -> Result<Option<OrderTimeline>, Error> {
+    Subject::read(source, id)?.map(|subject| describe_subject(source, &subject, now)).transpose()
+}
+
+/// Like `build_timeline`, for a reader who may not see the guest.
+pub fn build_timeline_without_guest(
+    source: &dyn Source,
+    id: &OrderId,
+    now: u64,
+) -> Result<Option<OrderTimeline>, Error> {
     let Some(subject) = Subject::read(source, id)? else { return Ok(None) };
+    let ArchivedOrder { mut order, pizzas } =
+        ArchivedOrder { order: subject.order, pizzas: subject.pizzas }.without_guest();
+    order.is_erased = true;
+    describe_subject(source, &Subject { order, pizzas, ..subject }, now).map(Some)
+}
+
+fn describe_subject(source: &dyn Source, subject: &Subject, now: u64) -> Result<OrderTimeline, Error> {
     let (order, context) = (&subject.order, Context::read(source, &subject.order, now)?);
-    let questions = decisions::list_questions(&subject, &context);
+    let questions = decisions::list_questions(subject, &context);
     let mut entries = vec![describe_arrival(order)];
-    entries.extend(pizzas::list_entries(source, &subject, &context, &questions));
+    entries.extend(pizzas::list_entries(source, subject, &context, &questions));
     entries.extend(source.read_kitchen(|kitchen| consent::list_entries(order, kitchen)));
-    entries.extend(questions.iter().map(decisions::Asked::describe));
-    entries.extend(context.list_changes(order).chain(context.list_breaks(&subject)).chain(list_endings(order)));
+    // The journal loses its reasons a moment after the erasure.
+    entries.extend(questions.iter().map(|asked| asked.describe(!order.is_erased)));
+    entries.extend(context.list_changes(order).chain(context.list_breaks(subject)).chain(list_endings(order)));
     entries.sort_by_key(|entry| entry.wall);
     let since = source.read_kitchen(Kitchen::journal_since);
-    Ok(Some(build!(OrderTimeline {
+    Ok(build!(OrderTimeline {
         order: order.id.to_string(),
         daily_number: Some(order.daily_number).filter(|number| *number > 0),
         status: order.status.as_str().to_owned(),
         is_complete: since.is_some_and(|since| since <= order.placed_wall),
         items: entries.into_iter().map(Entry::finish).collect(),
-    })))
+    }))
 }
 
 impl Subject {
@@ -102,7 +119,7 @@ impl Subject {
 }
 
 fn list_open_incidents(order: &Order, kitchen: &Kitchen) -> Vec<Incident> {
-    kitchen.incidents().filter(|it| it.answer.is_none() && decisions::concerns(&it.question, order)).cloned().collect()
+    kitchen.incidents().filter(|it| it.answer.is_none() && it.question.concerns(order)).cloned().collect()
 }
 
 impl Context {

@@ -8,6 +8,7 @@ mod agenda;
 mod all_clear;
 mod ambush;
 mod backend;
+mod backups;
 mod bodies;
 mod bus;
 mod chance;

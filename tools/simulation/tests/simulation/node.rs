@@ -164,7 +164,9 @@ impl Simulation {
             .iter()
             .filter(|(name, _)| due(name))
             .find_map(|(name, holds)| holds(kitchen).err().map(|why| format!("{name}: {why}")));
-        if let Some(broken) = broken {
+        let is_backed_up = index.is_multiple_of(crate::backups::INTERVAL);
+        let backup = is_backed_up.then(|| crate::backups::check_backup(kitchen, &self.nodes[node].archive));
+        if let Some(broken) = broken.or(backup.and_then(Result::err).map(|why| format!("backup {index}: {why}"))) {
             self.fail(broken);
         }
     }

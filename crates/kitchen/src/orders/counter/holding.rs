@@ -53,6 +53,19 @@ pub(crate) struct Holding {
 
 owns_rows!(Holding, PizzaId, Packed);
 
+impl Holding {
+    pub(in crate::orders) fn erase_reasons_of(&mut self, order: &OrderId) {
+        let released = self.iter().filter(|(_, packed)| packed.order == *order && packed.release.is_some());
+        for id in Vec::from_iter(released.map(|(id, _)| *id)) {
+            self.rows
+                .get_mut(&id)
+                .into_iter()
+                .flat_map(|packed| &mut packed.release)
+                .for_each(|word| word.reason.clear());
+        }
+    }
+}
+
 /// Returns the row for a packed pizza whose recipe states a limit. The default limit is asked about only when the order is to leave,
 /// because a kitchen that records no hand-outs would otherwise get a question for every order.
 pub(in crate::orders) fn describe_watched(

@@ -6,6 +6,7 @@
 pub(super) mod holding;
 pub(super) mod late_hand_outs;
 pub mod printing;
+pub(super) mod recovering;
 pub(crate) mod reopening;
 pub mod sides;
 
@@ -50,6 +51,11 @@ impl Listed {
 owns_rows!(Counter, OrderId, Listed);
 
 impl Kitchen {
+    /// Returns the orders that wait at the counter.
+    pub fn list_ready(&self) -> impl Iterator<Item = &OrderId> {
+        self.counter.list_numbers().map(|(id, _)| id)
+    }
+
     /// Returns the orders at the counter that have this daily number.
     pub fn list_ready_with_number(&self, number: u32) -> Vec<OrderId> {
         self.counter.list_numbers().filter(|(_, own)| *own == number).map(|(id, _)| id.clone()).collect()

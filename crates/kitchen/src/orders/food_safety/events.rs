@@ -26,7 +26,10 @@ pub(crate) fn record_cleaning(kitchen: &mut Kitchen, device: &Device, word: &Rem
 /// Writes the record of a pizza that leaves after its holding limit. `finish_end` is the time at which it was packed.
 pub(in crate::orders) fn record_late_hand_out(kitchen: &mut Kitchen, order: &Order, pizza: &Pizza, packed: &Packed) {
     let (age, limit) = (text::seconds(packed.measure_age(kitchen)), text::seconds(packed.limit_ms));
-    let person = packed.release.as_ref().map(name_person).unwrap_or_default();
+    // A record can never be erased, and a typed reason may name the guest.
+    let name =
+        |word: &RemakeRequest| if kitchen.rules().erases_traces() { word.actor.clone() } else { name_person(word) };
+    let person = packed.release.as_ref().map(name).unwrap_or_default();
     let known = [
         ("order", order.id.to_string()),
         ("order_status", OrderStatus::Collected.as_str().to_owned()),

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use super::order::ArchivedOrder;
 use crate::orders::Orders;
 use crate::state::rows::{Row, decode, encode};
-use crate::{Kitchen, Millis, is_zero};
+use crate::{Incident, Kitchen, Millis, is_zero};
 
 pub(crate) use events::record_cleaning;
 pub(super) use events::record_late_hand_out;
@@ -89,7 +89,10 @@ impl Orders {
 /// that were never started are skipped, because no food was produced.
 pub(super) fn record_pizzas(kitchen: &mut Kitchen, ended: &ArchivedOrder) {
     for pizza in record::recorded_pizzas(ended) {
-        let incidents: Vec<_> = kitchen.incidents.values().filter(|i| record::is_about(i, pizza.id)).collect();
+        // A record can never be erased, and a typed reason may name the guest.
+        let copy = |it: &Incident| if kitchen.rules().erases_traces() { it.without_guest() } else { it.clone() };
+        let incidents: Vec<_> =
+            kitchen.incidents.values().filter(|i| record::is_about(i, pizza.id)).map(copy).collect();
         let chain = &kitchen.orders.food;
         let wall = kitchen.wall();
         let fields = pizza.fields(chain, wall, &ended.order, &incidents);

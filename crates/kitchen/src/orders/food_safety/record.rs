@@ -151,7 +151,7 @@ pub(crate) fn is_about(incident: &Incident, id: PizzaId) -> bool {
 
 impl RecordedPizza<'_> {
     /// Returns all fields except the two hashes.
-    pub(crate) fn fields(&self, chain: &Chain, wall: u64, order: &Order, incidents: &[&Incident]) -> Vec<String> {
+    pub(crate) fn fields(&self, chain: &Chain, wall: u64, order: &Order, incidents: &[Incident]) -> Vec<String> {
         let mut fields = vec![
             FORMAT.to_string(),
             (chain.records + 1).to_string(),
@@ -177,7 +177,7 @@ impl RecordedPizza<'_> {
         }
         fields.push(list(self.judgements.iter().map(judgement)));
         fields.push(list(self.history.iter().map(|a| self.attempt(a))));
-        fields.push(list(incidents.iter().map(|i| incident(i))));
+        fields.push(list(incidents.iter().map(incident)));
         fields
     }
 

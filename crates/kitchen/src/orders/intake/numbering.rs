@@ -14,6 +14,9 @@ use crate::state::meta::keeps_in_meta;
 use crate::state::table::{Table, owns_rows};
 use crate::{Kitchen, Reply};
 
+/// After a restore, at least this many numbers are skipped, because guests may hold those of the lost orders.
+const SKIPPED_MIN: u32 = 1_000;
+
 /// The local time at which a business day begins.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BusinessDay {
@@ -42,11 +45,14 @@ pub struct DailyCount {
 pub(crate) struct Calendar {
     /// None stands for midnight UTC.
     pub day: Option<BusinessDay>,
-    /// The numbers of the orders that were open when the day began.
+    /// The numbers of the orders that were open when the day began, and of those that the backend has brought back.
     taken: BTreeSet<u32>,
     /// Replaces the start in `day`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub starts: Option<DayStarts>,
+    /// True from a restore until the next number is drawn, on whichever day that is.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    is_restored: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -69,6 +75,10 @@ impl Numbering {
         }
         let shift = |day: &BusinessDay| day.zone.to_local(wall).saturating_sub(u64::from(day.starts_minute) * 60_000);
         self.get(&0).and_then(|calendar| calendar.day.as_ref()).map_or(wall, shift) / DAY_MS
+    }
+
+    pub(crate) fn note_restore(&mut self) {
+        self.change_calendar(|calendar| calendar.is_restored = true);
     }
 
     pub(super) fn change_calendar(&mut self, change: impl FnOnce(&mut Calendar)) {
@@ -105,8 +115,27 @@ pub(crate) fn turn_day(kitchen: &mut Kitchen) {
     }
 }
 
+/// Counts the skipped numbers from one that the backend has seen. A kitchen that is restored twice would otherwise skip the same ones.
+pub(crate) fn skip_beyond(kitchen: &mut Kitchen, highest: u32) {
+    if highest > kitchen.numbering.count.last {
+        kitchen.numbering.count = DailyCount { day: kitchen.numbering.find_day(kitchen.wall()), last: highest };
+        kitchen.numbering.note_restore();
+    }
+}
+
+/// Keeps today's other orders from getting a number that a guest already has. Returns that number.
+pub(super) fn reserve_number(kitchen: &mut Kitchen, number: u32) -> u32 {
+    kitchen.numbering.change_calendar(|calendar| calendar.taken.extend([number]));
+    number
+}
+
 /// Returns the number for a new order.
 pub(super) fn draw_number(kitchen: &mut Kitchen) -> u32 {
+    if kitchen.rules().heals_with_backend() && kitchen.numbering.get(&0).is_some_and(|calendar| calendar.is_restored) {
+        let last = kitchen.numbering.count.last.saturating_add(SKIPPED_MIN).div_ceil(100).saturating_mul(100);
+        kitchen.numbering.count = DailyCount { day: kitchen.numbering.find_day(kitchen.wall()), last };
+        kitchen.numbering.change_calendar(|calendar| calendar.is_restored = false);
+    }
     let (wall, numbering) = (kitchen.wall(), &mut kitchen.numbering);
     let DailyCount { day, last } = numbering.count;
     let is_free = |number: &u32| numbering.get(&0).is_none_or(|calendar| !calendar.taken.contains(number));

@@ -1,5 +1,7 @@
 //! Checks that the kitchen can accept a new order, and adds the order to the state.
 
+use brigade_types::sale::Sale;
+
 use super::announcing::report_order_status;
 use super::cancelling::cancel_order;
 use super::{identity, later, numbering, opening, shops};
@@ -13,7 +15,7 @@ use crate::orders::{Orders, allergies};
 use crate::{Archive, Entry, Event, Kitchen, OrderId, Pizza, PizzaId, Refusal, menu, schedule};
 
 impl Orders {
-    pub(in crate::orders) fn find_known(&self, id: &OrderId, archive: &dyn Archive) -> Option<Order> {
+    pub(crate) fn find_known(&self, id: &OrderId, archive: &dyn Archive) -> Option<Order> {
         self.get(id).cloned().or_else(|| archived_order(archive, id).map(|a| a.order))
     }
 }
@@ -61,7 +63,7 @@ fn accept_order(
     placed_by: Option<String>,
     archive: &dyn Archive,
 ) -> Result<Reply, Denial> {
-    add_order(kitchen, new, None, placed_by.clone());
+    add_order(kitchen, new, None, placed_by.clone(), &Sale::default());
     if let Some(word) = &new.consent {
         allergies::record_consent(kitchen, &new.id, (word, &new.shown_conflicts), archive);
     }
@@ -78,10 +80,15 @@ pub(crate) fn add_order(
     new: &NewOrder,
     assignment: Option<Assignment>,
     placed_by: Option<String>,
+    sale: &Sale,
 ) {
     let now = kitchen.now();
     let mut order = new_order(kitchen, new, assignment, placed_by);
-    order.daily_number = numbering::draw_number(kitchen);
+    order.daily_number = match sale.daily_number {
+        Some(number) => numbering::reserve_number(kitchen, number),
+        None => numbering::draw_number(kitchen),
+    };
+    order.prices = sale.list_prices(&new.items);
     order.prices = kitchen.list_prices(&order);
     order.quoted_p95_at = schedule::sample_quote(kitchen, &order);
     let mut pizzas = Vec::with_capacity(order.items.len());
@@ -176,7 +183,7 @@ impl Kitchen {
     }
 }
 
-pub(super) fn check_item_count(kitchen: &Kitchen, items: &[crate::Item]) -> Result<(), Denial> {
+pub(in crate::orders) fn check_item_count(kitchen: &Kitchen, items: &[crate::Item]) -> Result<(), Denial> {
     let most = kitchen.settings().pizzas_per_order_max;
     let pizzas = kitchen.recipes.count_pizzas(items);
     if items.is_empty() || pizzas as u32 > most {

@@ -116,6 +116,9 @@ pub fn label_and_erase(line: &mut Line) {
     change_guests(line, json!({ "erase_for_backend": { "order": "thirsty" } }));
     change_guests(line, json!({ "follow_chain": { "keep_days": 30 } }));
     change_guests(line, json!({ "expire": { "orders": ["family", "allergic", "expires"], "upto": 3 } }));
+    if line.supports(Rules::ERASURES) {
+        crate::guests::sweep(line);
+    }
 }
 
 pub fn settle_doubts(line: &mut Line) {

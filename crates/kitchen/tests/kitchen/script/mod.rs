@@ -23,7 +23,7 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 37] = [
+const CHAPTERS: [fn(&mut Line); 38] = [
     people::set_up,
     people::manage_tokens_and_webhooks,
     people::enrol,
@@ -52,6 +52,7 @@ const CHAPTERS: [fn(&mut Line); 37] = [
     absence::leave_kitchen_alone,
     arms::stop_inside_ovens,
     recovery::recover_from_restarts,
+    recovery::bring_back_ready_order,
     control::stand_still,
     control::blame_robot_too_early,
     devices::retire_and_adopt,

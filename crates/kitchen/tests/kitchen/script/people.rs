@@ -55,6 +55,7 @@ pub fn enrol(line: &mut Line) {
         redeem("anna", 4, json!({ "person": { "token": hash(4) } })),
         json!({ "revoke_invitation": { "invitation": "anna" } }),
         json!({ "link_backend": { "urls": ["https://office"], "token": "t", "ca": null } }),
+        json!({ "change_recovery_key": { "text": "0123-4567-89ab-cdef-0123-4567-89ab-cdef", "is_rehearsed": false } }),
     ];
     for change in changes {
         line.send(json!({ "change_enrolment": change }));

@@ -1,6 +1,7 @@
 //! The chapter of the script in which the kitchen recovers from restarts, and an idle arm is in the way.
 
 use brigade_kitchen::{Command, Directive, Job, Mode, Rules};
+use serde_json::json;
 
 use crate::line::Line;
 use crate::recovery::{lose_loader_in_guarded_cell, report_unclear};
@@ -39,4 +40,13 @@ fn wait_for_people(line: &mut Line) {
     line.direct("oven1", Directive::Resume);
     line.answer_all();
     line.finish_work();
+}
+
+pub fn bring_back_ready_order(line: &mut Line) {
+    let sale =
+        json!({ "daily_number": 700, "prices": [{ "item": "plain", "price": { "amount": 900, "currency": "EUR" } }] });
+    let order = json!({
+        "id": "lost", "assignment": 1, "items": ["plain"], "priority": 0, "promise_ms": 0, "sale": sale, "ready_age_ms": 60_000,
+    });
+    line.send_in_tenure(json!({ "take_assignment": order }));
 }
