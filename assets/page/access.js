@@ -5,7 +5,8 @@ import { session } from "./session.js";
 import { t } from "./text.js";
 import { askForToken, closeTokenDialog, describeRefusal, keptToken, request, signOutButton } from "./token.js";
 
-export const access = { in: false, open: false, name: null, role: null, rules: [] };
+/** `isRefused` is true while the page asks for a token. It then shows nothing that it has read. */
+export const access = { in: false, isRefused: false, open: false, name: null, role: null, rules: [] };
 
 /** Returns true if the role permits this request. The path may contain a query string. */
 export const may = (path, method = "POST") => access.rules.some(rule => rule.test(`${method} ${path.split("?")[0]}`));
@@ -15,10 +16,11 @@ export async function enter(at, isReady) {
   for (let fault; (fault = await findFault(at)) !== null; ) {
     // A replica that is not ready may not know the token yet. A screen must then show the alarm, and not a form.
     if (!isReady && keptToken()) throw new Error("this replica can't confirm the token");
-    access.in = false;
+    Object.assign(access, { in: false, isRefused: true });
     await askForToken(t("token.hint"), session.fault || fault);
     session.fault = "";
   }
+  access.isRefused = false;
   closeTokenDialog();
 }
 

@@ -14,7 +14,7 @@ const ALARM_MS = 3_000;
 const OLD_MS = 5_000;
 const ASK_MS = 1_000;
 /** Messages about how the kitchen is built. They last for months, and staff can't act on them during a shift. */
-const ADVICE = ["headline.no_spare", "headline.old_rules"];
+const ADVICE = ["headline.no_spare"];
 
 /** @type {number | null} The time since which no node has responded. */
 let unreachableAt = null;

@@ -1,6 +1,6 @@
 // Starts the page and redraws it: after a tap, and otherwise four to ten times a second, to update the countdowns.
 
-import { who } from "./access.js";
+import { access, who } from "./access.js";
 import { alertStaff, drawAlertState, drawSilenceButton } from "./alarm/alerts.js";
 import { keepAwake } from "./alarm/awake.js";
 import { linked } from "./cluster.js";
@@ -52,11 +52,17 @@ function draw() {
   document.body.dataset.view = view;
   drawSteadily(() => {
     drawTop(view);
+    if (access.isRefused) return clearViews();
     for (const [id, drawContent] of Object.entries(VIEWS[view])) fill(id, drawContent());
     redrawOrder();
   });
   counts.draws += 1;
   counts.drawMs = performance.now() - drawnAt;
+}
+
+/** Empties the hidden views too, which keep what they have last shown. */
+function clearViews() {
+  for (const id of Object.values(VIEWS).flatMap(Object.keys)) fill(id, []);
 }
 
 /** @param {string} view */

@@ -1,15 +1,16 @@
 // The admin's view: invites people, screens, devices and control computers, and ends their access.
 
-/** @import { InvitedView, TokenView } from "kitchen-api" */
+/** @import { InvitationView, InvitedView, TokenView } from "kitchen-api" */
 
 import { may } from "./access.js";
 import { confirm, describeFailure } from "./dialog.js";
 import { h, patch } from "./dom.js";
 import { ask, isMember } from "./link.js";
 import { store } from "./store.js";
-import { formatHour, t } from "./text.js";
+import { HOUR, formatHour, formatInZone, t } from "./text.js";
 
 const READ_MS = 2_000;
+const DAY_AND_HOUR = { ...HOUR, day: "numeric", month: "short" };
 /** The choices in the form, and what each requests. */
 const ROLES = {
   operator: { role: "operator" },
@@ -20,14 +21,16 @@ const ROLES = {
 
 /** @type {TokenView[]} */
 let tokens = [];
+/** @type {InvitationView[]} */
+let links = [];
 let readAt = -Infinity;
 
-function readTokens() {
+function readLists() {
   if (performance.now() - readAt < READ_MS || !may("/v1/tokens", "GET")) return;
   readAt = performance.now();
-  // If the read fails, the list stays, and the headline reports the cause.
-  ask("/v1/tokens?consistency=stale").then(
-    ({ json }) => (tokens = json.items),
+  // If a read fails, the lists stay, and the headline reports the cause.
+  Promise.all([ask("/v1/tokens?consistency=stale"), ask("/v1/invitations?consistency=stale")]).then(
+    answers => ([tokens, links] = answers.map(({ json }) => json.items)),
     () => {},
   );
 }
@@ -115,39 +118,57 @@ function machineButton(kind, command) {
 }
 
 /**
- * Returns a button that asks for confirmation, and then deletes `path`.
+ * Returns a button that asks for confirmation, and then sends a request to `path`.
  * @param {string} name
  * @param {string} path
+ * @param {"end" | "cancel_link" | "keep"} action
  */
-function endButton(name, path) {
+function changeButton(name, path, action = "end") {
+  const label = t(`people.${action}`);
   const choice = {
-    label: t("people.end"),
-    note: t("people.end_note", { name }),
+    label,
+    note: t(`people.${action}_note`, { name }),
     path,
-    method: "DELETE",
-    danger: true,
+    method: action === "keep" ? "POST" : "DELETE",
+    danger: action !== "keep",
     after: () => (readAt = -Infinity),
   };
   return h(
     "button.quiet.end",
-    { onclick: () => confirm(name, [choice]), "aria-label": `${t("people.end")}: ${name}` },
-    t("people.end"),
+    { key: action, onclick: () => confirm(name, [choice]), "aria-label": `${label}: ${name}` },
+    label,
   );
 }
 
 /** @param {TokenView} token */
-const tokenRow = ({ id, name, role, root }) =>
-  h(
+function tokenRow({ id, name, role, root, suspended }) {
+  const path = `/v1/tokens/${encodeURIComponent(id)}`;
+  return h(
     "li.row",
     { key: id },
     h("b", {}, name),
     h("span.soft", {}, t(`people.role.${root ? "owner" : role}`)),
-    endButton(name, `/v1/tokens/${encodeURIComponent(id)}`),
+    suspended && h("span.bad", {}, t("people.suspended")),
+    suspended && may(`${path}/keep`) && changeButton(name, `${path}/keep`, "keep"),
+    changeButton(name, path),
   );
+}
+
+/** @param {InvitationView} link */
+function linkRow({ id, kind, name, added_by, ends_at }) {
+  const title = name ?? t(`people.link.${kind}`);
+  return h(
+    "li.row",
+    { key: id },
+    h("b", {}, title),
+    h("span.soft", {}, t("people.link_by", { name: added_by, time: formatInZone(ends_at, DAY_AND_HOUR) })),
+    changeButton(title, `/v1/invitations/${encodeURIComponent(id)}`, "cancel_link"),
+  );
+}
 
 /** @param {{ id: string }} device */
 const deviceRow = ({ id }) =>
-  h("li.row", { key: id }, h("b", {}, id), endButton(id, `/v1/devices/${encodeURIComponent(id)}/pairing`));
+  h("li.row", { key: id }, h("b", {}, id), changeButton(id, `/v1/devices/${encodeURIComponent(id)}/pairing`));
 
 const trust = () => [
   h("p", {}, t("trust.why")),
@@ -169,15 +190,17 @@ const trust = () => [
 const panel = (title, ...content) => h("div.panel", { key: title }, h("h2", {}, t(title)), content);
 
 export function people() {
-  readTokens();
+  readLists();
   /** @type {{ id: string, state: string }[]} */
   const devices = /** @type {any} */ (store).devices ?? [];
   const mayInvite = may("/v1/invitations"),
     lacksRoot = h("p.soft", {}, t("people.needs_root"));
   // The nodes' own tokens end when those nodes leave.
   const holders = tokens.filter(token => token.added_by !== "enrolment");
+  const unused = links.filter(link => link.open);
   return [
     panel("people.title", mayInvite ? personForm() : lacksRoot, h("ul", {}, holders.map(tokenRow))),
+    unused.length > 0 && panel("people.links", h("ul", {}, unused.map(linkRow))),
     panel(
       "people.machines",
       mayInvite &&

@@ -1,7 +1,7 @@
 // Keeps a person or a screen signed in. A sign-in link is exchanged for a lasting token, which follows the page to other replicas.
 
 import { t } from "./text.js";
-import { keepToken, keptToken } from "./token.js";
+import { askToReplace, findToken, keepToken, keptToken } from "./token.js";
 
 const MEMBERS_KEY = `brigade-members${location.pathname.slice(0, -1)}`;
 const TRIES = 20;
@@ -58,6 +58,14 @@ async function redeem(code) {
   if (rights?.role === "viewer") location.hash = "wall";
 }
 
+/** Returns false if the browser has a valid sign-in, and the person wants to keep it. */
+async function mayReplace() {
+  const token = findToken();
+  const answer = token ? await insist("./v1/access", token) : null;
+  const name = answer?.ok && (await answer.json()).name;
+  return !name || askToReplace(name);
+}
+
 /** Stores the page's files, so that it can be reloaded while its replica is down. This needs a trusted certificate. */
 async function storeFiles() {
   await navigator.serviceWorker.register("./offline.js");
@@ -71,7 +79,7 @@ export async function beginSession() {
   // A link that is opened in a tab that already shows the page changes only the fragment.
   addEventListener("hashchange", () => location.hash.startsWith("#code=") && location.reload());
   const [code, token] = [takeFromAddress("code"), takeFromAddress("keep")];
-  if (code) await redeem(code);
+  if (code && (await mayReplace())) await redeem(code);
   if (token) keepToken(token);
   // Without the stored files, the page still survives a failover as long as it is not reloaded.
   if (keptToken()) storeFiles().catch(() => {});

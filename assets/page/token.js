@@ -22,7 +22,7 @@ export function keepToken(token) {
   localStorage.setItem(KEY, token);
 }
 
-const findToken = () => sessionStorage.getItem(KEY) ?? keptToken();
+export const findToken = () => sessionStorage.getItem(KEY) ?? keptToken();
 
 /** Returns the headers for a request, with the token if there is one. */
 export function headers(more = {}) {
@@ -35,6 +35,8 @@ export const describeRefusal = () => (findToken() ? t("token.invalid") : "");
 
 /** Shows the dialog, and waits until the user has entered a token. */
 export function askForToken(hint, fault) {
+  // The access may have been ended, so no dialog keeps what it has shown.
+  for (const other of document.querySelectorAll("dialog:not(#door)")) { other.close(); patch(other, []); }
   return new Promise(resolve => {
     const take = event => {
       event.preventDefault();
@@ -51,6 +53,14 @@ export function askForToken(hint, fault) {
     dialog.querySelector("input").select();
   });
 }
+
+/** Asks before a sign-in link replaces the sign-in of `name`. Resolves with true if it may. */
+export const askToReplace = name => new Promise(resolve => {
+  const answer = isReplaced => () => { dialog.close(); resolve(isReplaced); };
+  patch(dialog, [h("div", {}, h("h2", { id: "door-title" }, t("token.replace_title")), h("p", {}, t("token.replace_note", { name })),
+    h("div.row", {}, h("button.main", { onclick: answer(false) }, t("token.keep", { name })), h("button", { onclick: answer(true) }, t("token.replace"))))]);
+  dialog.showModal();
+});
 
 export const closeTokenDialog = () => dialog.close();
 

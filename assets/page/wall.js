@@ -7,7 +7,7 @@ import { listSteps } from "./shift/rescue.js";
 import { hideGuest, toPizzaTicket, toTicket } from "./shift/ticket-data.js";
 import { findOrderOfPizza, left, store } from "./store.js";
 import { formatHour, t } from "./text.js";
-import { countLines, drawAllergy, drawTicket } from "./ticket.js";
+import { countLines, drawTicket } from "./ticket.js";
 import { nameBriefly } from "./words.js";
 
 const TILES_MAX = 20, READY_MAX = 4;
@@ -19,11 +19,14 @@ const BESIDE = { lines: 22, width: 30 }, INSTEAD = { lines: 26, width: 95 };
 /** While staff must empty the ovens by hand, their steps replace the picture. */
 export function wall(drawPicture) {
   if (!store.devices) return [];
-  const ready = needsHands() ? [] : (store.handout ?? []).slice(0, READY_MAX).map(hideGuest).map(toTicket), isLong = ready.length > 0 && countLines(ready[0], BESIDE.width) > BESIDE.lines;
+  const ready = needsHands() ? [] : (store.handout ?? []).slice(0, READY_MAX).map(toWallTicket), isLong = ready.length > 0 && countLines(ready[0], BESIDE.width) > BESIDE.lines;
   return [needsHands() ? steps() : !isLong && h("div.picture", { key: "picture", id: "wall-picture" }, drawPicture("wall-picture")),
     ready.length > 0 && tickets(ready, isLong),
     h("section.wall-orders", { key: "orders", "aria-label": t("orders.title") }, numbers(), !isLost() && next())];
 }
+
+/** Says that an order must stay, but not why. */
+const toWallTicket = order => ({ ...toTicket(hideGuest(order)), conflicts: mustStay(order) ? [t("allergy.stop")] : [] });
 
 /** Shows the tickets that fit, oldest first. The first one is always shown whole: if it is long, it takes the picture's place. */
 function tickets(all, isLong) {
@@ -44,9 +47,8 @@ function steps() {
 const stepTile = ({ key, name, pizza, shown: [level, time, text] }) => h("article.tile.bad.instruction", { key }, h("span.tile-name", {}, name), pizza && findOrderOfPizza(pizza) && drawTilePizza(toPizzaTicket(pizza, hideGuest(findOrderOfPizza(pizza)))),
   h("div", { class: level }, h("b.tile-count", {}, time), h("span.tile-what", {}, text)));
 
-/** A tile has no room for the whole ticket, so it names the pizza and shows its bands. */
-const drawTilePizza = ticket => ticket && h("span.tile-pizza", {}, [ticket.dishes[0]?.title, ticket.number].filter(Boolean).join(", "),
-  drawAllergy({ avoid_allergens: ticket.avoid_allergens, unread: ticket.unread }), ticket.dishes.map(drawAllergy));
+/** A tile has no room for the whole ticket, so it only names the pizza. */
+const drawTilePizza = ticket => ticket && h("span.tile-pizza", {}, [ticket.dishes[0]?.title, ticket.number].filter(Boolean).join(", "));
 
 function numbers() {
   const all = store.handout ?? [];

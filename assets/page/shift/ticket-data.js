@@ -50,12 +50,21 @@ export function toPizzaTicket(id, order = findOrderOfPizza(id)) {
 }
 
 /**
- * Guests can see the wall, so it names nobody. A platform may give a name as the order's number.
+ * Guests can see the wall. The kitchen sends a viewer nothing about them, but a wall may also have a staff token. A platform may give a
+ * name as the order's number.
  * @param {Order} order
+ * @returns {Order}
  */
 export const hideGuest = order => ({
   ...order,
   guest_name: undefined,
+  phone: undefined,
+  note: undefined,
+  staff_notes: [],
+  unread_notes: [],
+  allergy: undefined,
+  items: order.items.map(item => (typeof item === "string" ? item : { ...item, note: undefined })),
+  item_allergens: order.item_allergens?.map(item => ({ ...item, avoid_allergens: [] })),
   display_number: /\d/.test(order.display_number ?? "") ? order.display_number : undefined,
 });
 

@@ -139,9 +139,9 @@ pub struct Config {
     /// Maximum baking time, in milliseconds.
     #[serde(default = "bake_ms_max")]
     pub bake_ms_max: Millis,
-    /// Days for which a closed order keeps its guest's name, phone number, notes and allergy. 0 sets no limit.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub guests_keep_days: u64,
+    /// Days for which a closed order keeps its guest's name, phone number, notes and allergy. 0 sets no limit. A new kitchen has 90.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guests_keep_days: Option<u64>,
     /// The kitchen's title and business day.
     #[serde(default, skip_serializing_if = "SiteConfig::is_default")]
     pub site: SiteConfig,
@@ -257,10 +257,6 @@ impl Default for MenuConfig {
     fn default() -> Self {
         Self { speed: 1, recipes: Vec::new(), start_empty: false }
     }
-}
-
-fn is_zero(days: &u64) -> bool {
-    *days == 0
 }
 
 fn bake_ms_max() -> Millis {

@@ -122,8 +122,15 @@ async fn serve(config: Arc<Config>, watcher: Option<Arc<Watcher>>, stop: &Cancel
     if let Some(chronicle) = chronicle {
         supervisor.spawn_observer("history", (chronicle, status.subscribe()), |(it, status)| it.follow(status));
     }
-    let upkeep =
-        Upkeep::new(node.clone(), config.clone(), webhook_sender.clone(), peers_dialer.clone(), status.clone());
+    let (handovers, requests) = mpsc::channel(4);
+    let upkeep = Upkeep::new(
+        node.clone(),
+        config.clone(),
+        webhook_sender.clone(),
+        peers_dialer.clone(),
+        status.clone(),
+        handovers.clone(),
+    );
     let routes = route_peers(node.clone(), recorder.clone(), status.subscribe()).merge(upkeep.route());
     let routes = routes.merge(enrolled::route_peers(&node, &config, status.subscribe(), stop));
     let options =
@@ -131,7 +138,6 @@ async fn serve(config: Arc<Config>, watcher: Option<Arc<Watcher>>, stop: &Cancel
     let options = Arc::new(options);
     let relay = Relay::new(node.clone(), options.clone());
     let routes = routes.merge(relay.route());
-    let (handovers, requests) = mpsc::channel(4);
     let sources = http::Sources {
         node: node.clone(),
         handovers: handovers.clone(),

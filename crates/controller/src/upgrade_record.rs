@@ -32,11 +32,6 @@ pub(crate) struct Turn {
     pub since: Millis,
 }
 
-/// Returns true if the rules switch only by a decision.
-pub(crate) fn is_managed(kitchen: &Kitchen) -> bool {
-    find_value(kitchen, RESTARTS).is_some()
-}
-
 fn find_value<'k>(kitchen: &'k Kitchen, key: &str) -> Option<&'k String> {
     kitchen.enrolment().settings()?.nodes.get(&OWNER)?.get(key)
 }

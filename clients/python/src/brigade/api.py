@@ -13,6 +13,8 @@ from .allergy import Allergy, Conflict, ItemAllergens, Line, build_allergy_field
 
 PAUSE_SECONDS = 0.2
 ATTEMPT_SECONDS = 10
+# A frozen or unplugged replica completes no handshake. The time doubles with each attempt, so that a slow link works too.
+CONNECT_SECONDS = 1
 
 # A recipe ID, or an object with `recipe`, `size`, `options` and `note`.
 Item = str | dict[str, Any]
@@ -110,33 +112,52 @@ class Kitchen:
         return cast(Quote, self.request("POST", "/v1/quotes", {"items": items}, idempotent=True))
 
     def request(self, method: str, path: str, body: object = None, *, idempotent: bool = False) -> Any:
-        """Calls any JSON route. Raises `ApiError`, or `ConnectionError` if there is no response. Only GET and `idempotent` calls are retried."""
+        """Calls any JSON route.
+
+        An error response raises `ApiError`. A missing response raises `ConnectionError`.
+        A call that may have reached a replica is retried only if it is a GET or `idempotent`.
+        """
         deadline = time.monotonic() + self._timeout
+        connect_seconds = CONNECT_SECONDS
         while True:
+            attempt_seconds = min(ATTEMPT_SECONDS, max(deadline - time.monotonic(), PAUSE_SECONDS))
+            may_retry = True
             try:
-                return self._send(method, path, body, min(ATTEMPT_SECONDS, max(deadline - time.monotonic(), PAUSE_SECONDS)))
+                with closing(self._connect(min(connect_seconds, attempt_seconds))) as connection:
+                    may_retry = idempotent or method == "GET"
+                    connection.sock.settimeout(attempt_seconds)
+                    return self._send(connection, method, path, body)
             except (ApiError, ConnectionError) as error:
                 if isinstance(error, ApiError) and not error.is_transient:
                     raise
                 self._current = (self._current + 1) % len(self._urls)
-                if not (idempotent or method == "GET") or time.monotonic() >= deadline:
+                if not may_retry or time.monotonic() >= deadline:
                     raise
+            connect_seconds *= 2
             time.sleep(PAUSE_SECONDS)
 
     def _request_order(self, method: str, id: str, suffix: str = "", body: object = None) -> Order:
         return cast(Order, self.request(method, f"/v1/orders/{quote(id, safe='')}{suffix}", body, idempotent=True))
 
-    def _send(self, method: str, path: str, body: object, timeout: float) -> Any:
+    def _connect(self, timeout: float) -> http.client.HTTPConnection:
         url = self._urls[self._current]
         connection = http.client.HTTPConnection(url.netloc, timeout=timeout)
         if url.scheme == "https":
             connection = http.client.HTTPSConnection(url.netloc, timeout=timeout, context=self._tls)
+        try:
+            connection.connect()
+        except OSError as error:
+            connection.close()
+            raise ConnectionError(f"no response from {url.geturl()}: {error}") from error
+        return connection
+
+    def _send(self, connection: http.client.HTTPConnection, method: str, path: str, body: object) -> Any:
+        url = self._urls[self._current]
         data, headers = (None, {}) if body is None else (json.dumps(body), {"content-type": "application/json"})
         try:
-            with closing(connection):
-                connection.request(method, url.path + path, data, self._headers | headers)
-                response = connection.getresponse()
-                content = response.read()
+            connection.request(method, url.path + path, data, self._headers | headers)
+            response = connection.getresponse()
+            content = response.read()
         except (OSError, http.client.HTTPException) as error:
             raise ConnectionError(f"no response from {url.geturl()}: {error}") from error
         if response.status >= 300:

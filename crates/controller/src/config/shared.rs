@@ -33,7 +33,6 @@ static DEFAULTS: LazyLock<NodeSettings> = LazyLock::new(|| {
     });
     let mut defaults = json!(serde_json::from_value::<Config>(bare).expect("it has all required keys"));
     // A configuration omits these while they have their defaults.
-    defaults["guests_keep_days"] = json!(0);
     defaults["site"] = json!(SiteConfig::default());
     defaults["webhooks"] = json!(brigade_web::webhook::Options::default());
     describe_settings(&defaults)

@@ -35,7 +35,7 @@ pub(crate) const ALWAYS_SET: [&str; 4] = ["bake_ms_max", "guests_keep_days", "si
 pub struct StoredConfig {
     pub backend: Option<BackendConfig>,
     pub bake_ms_max: Millis,
-    pub guests_keep_days: u64,
+    pub guests_keep_days: Option<u64>,
     pub site: SiteConfig,
     pub webhooks: webhook::Options,
 }
@@ -45,7 +45,7 @@ impl Default for StoredConfig {
         Self {
             backend: None,
             bake_ms_max: BAKE_MS_MAX,
-            guests_keep_days: 0,
+            guests_keep_days: None,
             site: SiteConfig::default(),
             webhooks: webhook::Options::default(),
         }
@@ -84,7 +84,7 @@ impl StoredConfig {
 
     /// Returns all errors in these settings.
     pub(super) fn faults(&self) -> Vec<String> {
-        let (ceiling, days) = (self.bake_ms_max, self.guests_keep_days);
+        let (ceiling, days) = (self.bake_ms_max, self.guests_keep_days.unwrap_or(0));
         let mut faults = Vec::new();
         if days > 36_500 {
             faults.push(format!("guests_keep_days is {days}: use 0 to 36500"));
@@ -179,6 +179,10 @@ impl Recorded {
         let mut values = list_present_values(kitchen);
         values.extend(kitchen.enrolment().list_restored_settings());
         values.extend(kitchen.enrolment().list_stored_settings());
+        let default_days = kitchen.guest_retention().default_keep_days;
+        if let Some(days) = values.get_mut("guests_keep_days").filter(|days| !is_value(days) && default_days > 0) {
+            *days = default_days.to_string();
+        }
         Self { values: Hidden(values), link: kitchen.enrolment().backend().cloned() }
     }
 

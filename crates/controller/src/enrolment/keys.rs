@@ -75,8 +75,8 @@ pub struct Recipient<'a> {
 pub fn create_common_for(dir: &Path, kitchen: &str, hosts: &[String]) -> Result<()> {
     // The number tells a new CA from the one that it replaces, in a browser's list and in a file with both.
     let kitchen = format!("{:.36} {:04x}", kitchen, rand::random::<u16>());
-    Authority::create_constrained(&dir.join(CA), &dir.join(CA_KEY), &format!("Brigade kitchen {kitchen}"), hosts)?;
-    Authority::open(&dir.join(PEERS_CA), &dir.join(PEERS_CA_KEY), &format!("Brigade replicas of {kitchen}"))?;
+    Authority::create(&dir.join(CA), &dir.join(CA_KEY), &format!("Brigade kitchen {kitchen}"), hosts)?;
+    Authority::create(&dir.join(PEERS_CA), &dir.join(PEERS_CA_KEY), &format!("Brigade replicas of {kitchen}"), hosts)?;
     for name in [CLUSTER_SECRET, SIGNING_KEY] {
         brigade_net::tls::authority::write_secret(&dir.join(name), &secret::draw(""))?;
     }

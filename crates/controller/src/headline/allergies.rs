@@ -1,4 +1,4 @@
-//! The sentences for staff about a guest's allergy and about added allergens. `question.rs` calls them.
+//! The sentences for staff about a guest's allergy and about added allergens.
 
 use std::collections::BTreeSet;
 
@@ -10,22 +10,33 @@ use brigade_kitchen::{Kitchen, Question};
 use super::question::join;
 use crate::names::{find_number, name_option, name_recipe};
 
-/// Describes a question about one order's allergy. The caller adds the order's number.
-pub(super) fn describe_question(question: &Question, kitchen: &Kitchen) -> Message {
+/// Describes a question about one order's allergy without the allergy, because the wall, the alerts and the logs show this too. The caller
+/// adds the order's number.
+pub(super) fn describe_question(question: &Question) -> Message {
+    Message::new(if matches!(question, Question::AllergenServed { .. }) {
+        "question.warn_guest"
+    } else {
+        "question.stop_order"
+    })
+}
+
+/// Turns the message from `describe_question` into the one for staff. Returns the message of any other question unchanged.
+pub(crate) fn name_allergy(plain: Message, question: &Question, kitchen: &Kitchen) -> Message {
     let is_certain = |conflict: &Conflict| conflict.cause == Cause::Contains;
     let (key, conflicts) = match question {
-        Question::AllergenServed { conflicts, .. } => ("question.allergen_served", conflicts),
+        Question::AllergyUnread { .. } => return Message { key: "question.allergy_unread".to_owned(), ..plain },
+        Question::AllergenServed { conflicts, .. } if !conflicts.is_empty() => ("question.allergen_served", conflicts),
         Question::AllergyConflict { conflicts, .. } if conflicts.iter().any(is_certain) => {
             ("question.allergy_conflict", conflicts)
         }
-        Question::AllergyConflict { conflicts, .. } => ("question.allergy_doubt", conflicts),
-        _ => return Message::new("question.allergy_unread"),
+        Question::AllergyConflict { conflicts, .. } if !conflicts.is_empty() => ("question.allergy_doubt", conflicts),
+        _ => return plain,
     };
     let name = |Conflict { recipe, options, .. }: &Conflict| {
         let toppings = options.iter().map(|id| format!(" + {}", name_option(&recipe.clone().into(), id, kitchen)));
         name_recipe(recipe, kitchen) + &toppings.collect::<String>()
     };
-    Message::new(key)
+    Message { key: key.to_owned(), ..plain }
         .with("dishes", join(conflicts.iter().map(name).collect::<BTreeSet<_>>()))
         .with("allergen", join(conflicts.iter().map(|conflict| &conflict.allergen).collect::<BTreeSet<_>>()))
 }

@@ -113,9 +113,8 @@ impl Facts {
         ]
     }
 
-    fn list_invisible_warnings(&self) -> [Option<Finding>; 10] {
-        let (cloned, outdated) = (&self.replica.cloned_nodes, &self.replica.outdated_members);
-        let old_rules = Message::new("headline.old_rules").with("count", outdated.len()).with("nodes", join(outdated));
+    fn list_invisible_warnings(&self) -> [Option<Finding>; 9] {
+        let cloned = &self.replica.cloned_nodes;
         let name_clone = |node| Finding::warn("cloned", Message::new("headline.cloned").with("node", node));
         [
             self.printer.clone().map(|message| Finding::warn("printer", message)),
@@ -127,7 +126,6 @@ impl Facts {
             cloned.first().map(|node| name_clone(node).split(cloned)),
             self.judge_files(),
             self.lacks_spare.then(|| Finding::warn("no_spare", Message::new("headline.no_spare"))),
-            (!outdated.is_empty()).then(|| Finding::warn("old_rules", old_rules).split([""])),
         ]
     }
 

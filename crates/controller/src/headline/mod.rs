@@ -7,7 +7,7 @@
 //! Only this module decides when staff must empty the ovens by hand. Clients recognize that decision by the messages
 //! `headline.stop_robots`, `headline.rescue` and `headline.look`.
 
-mod allergies;
+pub(crate) mod allergies;
 pub(crate) mod contact;
 mod control;
 mod defects;

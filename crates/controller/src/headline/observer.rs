@@ -5,21 +5,17 @@ use std::collections::BTreeMap;
 
 use brigade_api::kitchen::status::BackendProblem;
 use brigade_host::clock::boottime_ms;
-use brigade_kitchen::{LongWait, Millis, NodeId, Rules};
+use brigade_kitchen::{LongWait, Millis, NodeId};
 use brigade_replica::{Diagnosis, RaftNode, Sideline, Stall};
 
 use super::defects::{Link, Member, list_defects};
 use super::{Control, Evidence, nodes};
-use crate::upgrade_record::is_managed;
 
 /// Minimum duration of an outage before staff are told to empty the ovens.
 const OUTAGE_MS_MIN: Millis = 3_000;
 
 /// An outage must also last for this many maximum election timeouts. A witness waits for three of them before it campaigns.
 const OUTAGE_ELECTIONS: u64 = 5;
-
-/// Time that members have to report their rules version after a start. They greet each other once a second.
-const OLD_RULES_MS: Millis = 5_000;
 
 /// Time for which a replica must be cut off before it stops naming its leader. A new leader needs a moment to hear from a majority.
 const ISOLATED_MS: Millis = 500;
@@ -40,7 +36,6 @@ pub(crate) struct Observer {
     delayed: Onset,
     uncontrolled: Onset,
     unattended: Onset,
-    old_rules: Onset,
     isolated: Onset,
     /// The Raft term to which `isolated` refers.
     term: u64,
@@ -66,8 +61,6 @@ pub(crate) struct ReplicaFacts {
     pub is_member_missing: bool,
     /// True if the leader answers the devices late, and no other replica would do better.
     pub is_leader_slow: bool,
-    /// Members that keep the kitchen on older rules than this node supports.
-    pub outdated_members: Vec<NodeId>,
     pub backend_problem: Option<BackendProblem>,
     pub cloned_nodes: Vec<NodeId>,
     /// Nodes whose file differs in a key that must match, each with the first such key.
@@ -112,8 +105,6 @@ impl Observer {
         let mut nodes = leader.into_iter().chain(node.peers().into_keys());
         self.observe_isolation(node.status().term, is_cut_off, now);
         let is_cut_off = self.observe_backlog(node, is_cut_off);
-        let outdated = list_outdated_members(node);
-        let are_rules_held = self.old_rules.update(!outdated.is_empty() && !is_cut_off, now).exceeds(OLD_RULES_MS, now);
         let stalls = node.list_stalls();
         let is_commit_failing = node.is_commit_failing();
         let unanswering = node.list_missing_members();
@@ -136,7 +127,6 @@ impl Observer {
             long_wait: self.long_wait.clone(),
             is_member_missing: !missing_members.is_empty(),
             is_leader_slow: node.is_leader_slow(),
-            outdated_members: if are_rules_held { outdated } else { Vec::new() },
             backend_problem,
             cloned_nodes: Vec::new(),
             differing_files: Vec::new(),
@@ -189,20 +179,6 @@ impl Observer {
         }
         self.isolated.update(is_cut_off, now);
     }
-}
-
-/// Returns the members that support only older rules than this node, or that have not reported which rules they support. Returns none if
-/// the kitchen already uses the newest rules, or keeps older ones on purpose.
-fn list_outdated_members(node: &RaftNode) -> Vec<NodeId> {
-    if node.with_kitchen(|kitchen| kitchen.rules() >= Rules::NEWEST || is_managed(kitchen)) {
-        return Vec::new();
-    }
-    let heard = node.watch_rules().borrow().clone();
-    let is_outdated = |member: &NodeId| heard.get(member).is_none_or(|rules| *rules < Rules::NEWEST);
-    let outdated: Vec<NodeId> = node.peers().into_keys().filter(is_outdated).collect();
-    // Only `rules_max` keeps a node of this release on older rules.
-    let is_postponed = outdated.iter().any(|member| node.find_release(*member) == node.find_release(node.node_id()));
-    if is_postponed { Vec::new() } else { outdated }
 }
 
 /// The time since which a condition has held without interruption, in milliseconds (CLOCK_BOOTTIME).

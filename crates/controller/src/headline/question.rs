@@ -130,7 +130,7 @@ pub(super) fn describe_subject(question: &Question, kitchen: &Kitchen) -> Messag
         | Question::AllergyUnread { order, .. }
         | Question::AllergenServed { order, .. } => {
             let number = recall_subject(question, kitchen).and_then(|subject| find_number(&subject));
-            allergies::describe_question(question, kitchen).with("order", number.unwrap_or_else(|| name_open(order)))
+            allergies::describe_question(question).with("order", number.unwrap_or_else(|| name_open(order)))
         }
         Question::MenuRestored { as_of_wall } => {
             Message::new("question.menu_restored").with("date", format!("{:.10}", brigade_api::rfc3339(*as_of_wall)))

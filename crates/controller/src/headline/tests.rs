@@ -87,7 +87,7 @@ fn vital_question_is_shown_once_beside_any_other_problem() {
 
 #[test]
 fn headline_level_is_not_ok_if_there_is_any_problem() {
-    let problems: [fn(&mut Facts); 12] = [
+    let problems: [fn(&mut Facts); 11] = [
         |facts| facts.are_devices_silent = true,
         |facts| facts.holds = Some(Vec::new()),
         |facts| facts.stalled = vec![Action::Prep],
@@ -96,7 +96,6 @@ fn headline_level_is_not_ok_if_there_is_any_problem() {
         |facts| facts.is_draining = true,
         |facts| facts.replica.low_disks = vec![1],
         |facts| facts.replica.is_member_missing = true,
-        |facts| facts.replica.outdated_members = vec![3],
         |facts| facts.backend_problem = Some(BackendProblem::Rejected),
         |facts| facts.backend_problem = Some(BackendProblem::Silent),
         |facts| facts.backend_problem = Some(BackendProblem::LeaseExpired),
@@ -254,7 +253,6 @@ fn each_problem_is_listed_beside_all_others_with_its_cure_and_its_end() {
         missing_members: vec![2, 3],
         cloned_nodes: vec![1],
         differing_files: vec![(2, "bake_ms_max".to_owned())],
-        outdated_members: vec![3],
         defects: vec![(1, defects::Link::Backend), (2, defects::Link::Peers)],
         stuck_stage: Some("acknowledged".to_owned()),
         ..ReplicaFacts::default()
@@ -285,7 +283,7 @@ fn each_problem_is_listed_beside_all_others_with_its_cure_and_its_end() {
         }
         Vec::from_iter(problems.iter().map(|problem| format!("{}{}", problem.cause, problem.subject))).join(" ")
     };
-    let rest = "menu draining late backend node2 node3 link1 stage waiting cloned1 configuration2 no_spare old_rules";
+    let rest = "menu draining late backend node2 node3 link1 stage waiting cloned1 configuration2 no_spare";
     let asked = "unanswered disk1 question.refillcola";
     assert_eq!(list_names(&facts), format!("ovens cannot_cook {asked} slow_nodes devicerobot2 {rest}"));
     (facts.holds, facts.replica.is_cooking_stuck) = (Some(Vec::new()), true);

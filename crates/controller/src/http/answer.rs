@@ -57,6 +57,15 @@ impl<T> Answer<T> {
     pub(crate) fn map<U>(self, map: impl FnOnce(T) -> U) -> Answer<U> {
         Answer { body: map(self.body), index: self.index, staleness: self.staleness, status: self.status }
     }
+
+    /// Returns the headers that say how current the answer is.
+    pub(crate) fn list_headers(&self) -> axum::http::HeaderMap {
+        let staleness = self.staleness.map(|staleness| match staleness {
+            Staleness::AtMost(ms) => (STALENESS_HEADER, HeaderValue::from(ms)),
+            Staleness::Unknown => (STALENESS_HEADER, HeaderValue::from_static("unknown")),
+        });
+        [(INDEX_HEADER, HeaderValue::from(self.index))].into_iter().chain(staleness).collect()
+    }
 }
 
 impl<T> Answer<Option<T>> {
@@ -85,13 +94,7 @@ impl<T: Serialize> IntoResponse for Answer<T> {
             }
             Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
         };
-        let headers = response.headers_mut();
-        headers.insert(INDEX_HEADER, HeaderValue::from(self.index));
-        match self.staleness {
-            Some(Staleness::AtMost(ms)) => headers.insert(STALENESS_HEADER, HeaderValue::from(ms)),
-            Some(Staleness::Unknown) => headers.insert(STALENESS_HEADER, HeaderValue::from_static("unknown")),
-            None => None,
-        };
+        response.headers_mut().extend(self.list_headers());
         response
     }
 }

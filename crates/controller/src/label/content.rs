@@ -27,7 +27,7 @@ pub(crate) fn build_label(
         |doubt: &Doubt| !matches!(doubt, Doubt::AllergyConflict(_) | Doubt::AllergyUnread | Doubt::NoteUnread);
     Some(Label {
         number: name_order(order),
-        guest_name: ticket.guest_name,
+        guest_name: ticket.guest_name.reveal().to_owned(),
         destination: name_destination(&order.handover, language),
         is_copy: false,
         position: Message::new("label.position")

@@ -4,24 +4,67 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::time::Duration;
 
 use serde_json::json;
+use tokio::runtime::Handle;
 use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
 
 use brigade_host::backups::{Contents, Plan, Room, Source, Status};
-use brigade_kitchen::{Kitchen, Rules};
+use brigade_kitchen::enrolment::{EnrolmentChange, StoredKey};
+use brigade_kitchen::{Command, Kitchen, Rules};
 use brigade_replica::RaftNode;
 use brigade_replica::backup::{CopyFile, read_index, read_state, verify};
+use brigade_sealing::RecoveryKey;
 
 use crate::config::backups::Options;
 use crate::config::{Config, StoredConfig};
 
+const KEY_POLL: Duration = Duration::from_millis(50);
+const KEY_PATIENCE: Duration = Duration::from_secs(10);
+
 /// Runs until this future is dropped. A new value in `request` causes a backup.
 pub(crate) async fn run(node: RaftNode, options: &Options, request: Arc<AtomicU64>, status: &watch::Sender<Status>) {
-    plan_backups(&node, options).run(Replica { node, request }, status).await;
+    let owner = node.clone();
+    let runtime = Handle::current();
+    let seal = move |plain: &Path, sealed: &Path| {
+        let key = runtime.block_on(async { timeout(KEY_PATIENCE, wait_for_recovery_key(&owner)).await });
+        match key.map_err(|_| io::Error::other("the kitchen needs a leader to create its recovery key"))? {
+            Some(key) => key.seal_file(plain, sealed),
+            None => std::fs::copy(plain, sealed).map(drop),
+        }
+    };
+    plan_backups(&node, options).run(Replica { node, request }, Arc::new(seal), status).await;
 }
 
-/// Takes a backup that is never deleted. A node without a working `backup.dir` keeps it in its data directory.
+/// Returns None as long as the kitchen could go back to the previous release, which can't open a sealed backup.
+pub(crate) fn find_recovery_key(kitchen: &Kitchen) -> Option<RecoveryKey> {
+    RecoveryKey::parse(&kitchen.enrolment().recovery_key()?.text)
+}
+
+/// Like `find_recovery_key`, but waits out the moment between the switch of the rules and the key, so that no backup leaves it plain.
+pub(crate) async fn wait_for_recovery_key(node: &RaftNode) -> Option<RecoveryKey> {
+    while node.with_kitchen(lacks_key) {
+        create_recovery_key(node).await;
+        sleep(KEY_POLL).await;
+    }
+    node.with_kitchen(find_recovery_key)
+}
+
+fn lacks_key(kitchen: &Kitchen) -> bool {
+    kitchen.rules() >= Rules::SEALED_BACKUPS && kitchen.enrolment().recovery_key().is_none()
+}
+
+/// Proposes a key if this node leads a kitchen that lacks one. After a failure, the next call tries again.
+pub(super) async fn create_recovery_key(node: &RaftNode) {
+    if node.is_leading() && node.with_kitchen(lacks_key) {
+        let key = StoredKey { text: RecoveryKey::draw().reveal(), is_rehearsed: false };
+        drop(node.propose(Command::ChangeEnrolment(EnrolmentChange::ChangeRecoveryKey(key)), None).await);
+    }
+}
+
+/// Takes a backup that is not rotated. A node without a working `backup.dir` keeps it in its data directory.
 pub(super) async fn keep_backup(node: RaftNode, config: &Config, rules: Rules) -> io::Result<PathBuf> {
     let beside_data = Options { dir: config.data_dir.clone(), every_h: 0, keep: 0, copy_command: None };
     let plans = [config.backup.as_ref().unwrap_or(&beside_data), &beside_data].map(|it| plan_backups(&node, it));
@@ -50,6 +93,7 @@ pub(crate) fn describe_contents(kitchen: &Kitchen) -> Contents {
     Contents::new(kitchen.meta().packed)
         .with_part("menu", &kitchen.menu_revision().to_string())
         .with_part("access", &json!([tokens, webhooks, pairings, backend]).to_string())
+        .with_part("erasures", &kitchen.guest_retention().requests.to_string())
         .with_part("settings", &json!([kitchen.settings(), kitchen.hours(), enrolment.settings()]).to_string())
 }
 

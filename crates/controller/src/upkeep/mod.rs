@@ -1,4 +1,4 @@
-//! The safeguards that are needed on one day a year: backups, the comparison of the nodes' files, upgrades, and the test of alerts.
+//! The safeguards that are needed on one day a year: backups, erasures, the comparison of the nodes' files, upgrades, and the test of alerts.
 //!
 //! Each node asks the others for a report on the peer port, so that any of them can say what is wrong in the whole kitchen. The reports
 //! must never influence the cooking, except through the settings that the leader stores.
@@ -6,6 +6,7 @@
 pub(crate) mod alerts;
 pub(crate) mod backups;
 mod comparison;
+pub(crate) mod erasures;
 mod given;
 mod problems;
 mod settings;
@@ -23,7 +24,7 @@ use futures::future::join_all;
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
 
 use brigade_host::backups::{Backup, Status as BackupStatus};
 use brigade_host::clock::{boottime_ms, wall_ms};
@@ -35,7 +36,7 @@ use brigade_web::webhook::Sender;
 
 use crate::config::Config;
 use crate::config::shared::normalize_settings;
-use crate::leader::Status;
+use crate::leader::{HandOverRequest, Status};
 
 const REPORT_PATH: &str = "/upkeep";
 const BACKUP_PATH: &str = "/upkeep/backup";
@@ -96,10 +97,11 @@ impl Upkeep {
         sender: Arc<Sender>,
         dialer: Dialer,
         status: Arc<watch::Sender<Status>>,
+        handovers: mpsc::Sender<HandOverRequest>,
     ) -> Arc<Self> {
         status.send_modify(|status| status.allowed_rules = Some(Rules::OLDEST));
         Arc::new(Self {
-            upgrade: upgrade::State::load(&config.data_dir),
+            upgrade: upgrade::State::new(handovers),
             settings: Mutex::new(config.list_shared_settings()),
             given: Mutex::new(given::Given::load(&config.data_dir)),
             http: PeerHttp::new(&dialer),
@@ -138,6 +140,7 @@ impl Upkeep {
             let mut status = self.status.subscribe();
             loop {
                 let tenures = status.borrow().tenures;
+                backups::create_recovery_key(&self.node).await;
                 self.collect_reports().await;
                 self.follow_settings().await;
                 self.follow_turn().await;
@@ -152,7 +155,7 @@ impl Upkeep {
                 self.follow_switch().await;
             }
         };
-        tokio::join!(backing_up, asking, switching);
+        tokio::join!(backing_up, asking, switching, self.follow_erasures());
     }
 
     fn write_report(&self) -> Report {

@@ -29,6 +29,21 @@ pub enum Tokens {
         #[command(flatten)]
         confirm: Confirm,
     },
+    /// Let suspended tokens work again after a restore.
+    ///
+    /// Requires a root token. First revoke those that had been revoked since the backup.
+    Keep(Keep),
+}
+
+#[derive(Clone, Debug, Args)]
+#[group(required = true, multiple = false)]
+pub struct Keep {
+    /// Token IDs, as shown in the list of tokens.
+    #[arg(value_name = "ID")]
+    pub ids: Vec<String>,
+    /// Keep every suspended token.
+    #[arg(long)]
+    pub all: bool,
 }
 
 #[derive(Clone, Debug, Args)]
@@ -51,7 +66,7 @@ pub struct Add {
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub enum Role {
-    /// Has read-only access to everything
+    /// Can read everything except the data about guests
     Viewer,
     /// Can operate the kitchen
     Operator,
@@ -95,12 +110,28 @@ pub async fn run(session: &Session, tokens: Tokens, out: Out<'_>) -> Result<(), 
                 format!("Revoked token {}, owned by {}\n", text(&a.id), text(&a.name))
             })
         }
+        Tokens::Keep(Keep { mut ids, all }) => {
+            if all {
+                let tokens: Items<TokenView> = crate::parse(&session.client.get("/v1/tokens").await?)?;
+                ids.extend(tokens.items.into_iter().filter(|token| token.suspended).map(|token| token.id));
+            }
+            let mut items = Vec::new();
+            for id in ids {
+                items.push(
+                    session.client.send(Method::POST, &format!("/v1/tokens/{}/keep", escape(&id)), json!({})).await?,
+                );
+            }
+            session.print(out, &json!({ "items": items }), |kept: &Items<TokenView>| {
+                format!("Kept these tokens:\n{}", list(kept))
+            })
+        }
     }
 }
 
 pub fn list(tokens: &Items<TokenView>) -> String {
     let row = |t: &TokenView| {
         let ends = if t.ended { format!("{} (expired)", time(&t.ends_at)) } else { time(&t.ends_at) };
+        let ends = if t.suspended { "suspended".to_owned() } else { ends };
         let role = if t.root { "admin (root)".to_owned() } else { text(&t.role) };
         [text(&t.id), text(&t.name), role, time(&t.added_at), ends, time(&t.last_used)]
     };

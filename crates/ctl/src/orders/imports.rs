@@ -40,6 +40,13 @@ pub enum Imports {
         #[command(flatten)]
         confirm: Confirm,
     },
+    /// Erase the guest of an import that never became an order.
+    Erase {
+        /// Order ID.
+        id: String,
+        #[command(flatten)]
+        confirm: Confirm,
+    },
 }
 
 pub async fn run(session: &Session, action: Imports, out: Out<'_>) -> Result<(), Failure> {
@@ -64,7 +71,22 @@ pub async fn run(session: &Session, action: Imports, out: Out<'_>) -> Result<(),
             let answer = client.send(Method::DELETE, &path(&id), json!({})).await?;
             session.print(out, &answer, |_: &Value| format!("Removed import {id}\n"))
         }
+        Imports::Erase { id, confirm } => {
+            confirm.ask(&format!("erase the refused import {id} for good"))?;
+            let answer = client.send(Method::POST, &format!("{}/erasure", path(&id)), json!({})).await?;
+            session.print(out, &answer, |_: &Value| format!("The guest of import {id} is erased.\n"))
+        }
     }
+}
+
+/// Lists the refused imports with these words. The text is empty at a kitchen, which has none, and for a token that may not read them.
+pub(super) async fn describe_found(session: &Session, words: &str) -> String {
+    let answer = session.client.get(&format!("{PATH}?search={}", escape(words))).await.ok();
+    let found = answer.and_then(|answer| crate::parse::<Items<RefusedImportView>>(&answer).ok());
+    let found = found.filter(|found| !found.items.is_empty());
+    found
+        .map(|found| format!("\nRefused imports, for `brigade ctl imports erase`:\n{}", format_imports(&found.items)))
+        .unwrap_or_default()
 }
 
 fn format_imports(imports: &[RefusedImportView]) -> String {

@@ -191,13 +191,19 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
             let page = session.client.get(&path).await?;
             session.print(out, &page, list)
         }
-        Orders::Find { words } => session.print(out, &find_orders(session, &words.join(" ")).await?, list),
+        Orders::Find { words } => {
+            let words = words.join(" ");
+            let found = find_orders(session, &words).await?;
+            let refused = if session.json { String::new() } else { imports::describe_found(session, &words).await };
+            session.print(out, &found, |page| list(page) + &refused)
+        }
         Orders::Erase { id, confirm } => {
             let id = resolve_order(session, &id).await?;
             confirm.ask(&format!("erase the guest of order {id} for good"))?;
             let order = session.client.send(Method::POST, &format!("{}/erasure", path(&id)), json!({})).await?;
             session.print(out, &order, |_: &Value| {
-                format!("The guest of order {id} is erased here. The other side follows.\n")
+                let others = if order["source"] == "local" { "" } else { " The other side follows." };
+                format!("The guest of order {id} is erased here.{others}\n")
             })
         }
         Orders::Show { id } => show(session, &resolve_order(session, &id).await?, out).await,

@@ -24,7 +24,7 @@ use super::processes::{spawn_with, terminate};
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Operator token. A hard-coded token is safe, because the backend listens only on loopback and exits with the demo.
-const OPERATOR: &str = "demo-operator-token-for-loopback-only";
+pub const OPERATOR: &str = "demo-operator-token-for-loopback-only";
 
 /// A backend process backed by an SQLite file. The process is killed on drop.
 pub struct Backend {

@@ -163,7 +163,7 @@ impl Site {
             peers_trust_network: false,
             tls: None,
             bake_ms_max: BAKE_MS_MAX,
-            guests_keep_days: 0,
+            guests_keep_days: None,
             traces: None,
             webhooks: Default::default(),
             access: match &self.token {
@@ -217,7 +217,7 @@ impl Site {
     }
 
     /// Returns the path of a node's configuration.
-    pub(crate) fn node_config(&self, node: u64) -> PathBuf {
+    pub fn node_config(&self, node: u64) -> PathBuf {
         self.dir.join(format!("node{node}.toml"))
     }
 

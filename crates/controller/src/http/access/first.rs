@@ -53,7 +53,7 @@ pub async fn ensure_admin_token(node: RaftNode, options: Options, stop: Cancella
 fn check_token_file(node: &RaftNode, path: &Path) {
     let (Ok(text), shown) = (fs::read_to_string(path), path.display()) else { return };
     let hash = token::hash(text.trim());
-    if node.with_kitchen(|kitchen| kitchen.tokens().any(|known| known.new.hash == hash)) {
+    if node.with_kitchen(|kitchen| kitchen.tokens().any(|known| known.new.hash == hash && !known.is_suspended)) {
         info!(path = %shown, "The first admin token is in {shown}: store it in a safe place, then delete the file");
     } else if fs::remove_file(path).is_ok() {
         info!(path = %shown, "Deleted {shown}, because its token is not valid");

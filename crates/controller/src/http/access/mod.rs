@@ -1,6 +1,6 @@
 //! Authentication and authorization. Each request carries a bearer token, and one table defines each role's permissions (`routes`).
 //!
-//! Only admins may use routes that are not in the table. All invalid tokens get the same response, whether they are unknown, expired or revoked. A
+//! Only admins may use routes that are not in the table. All invalid tokens get the same response, whether they are unknown, expired, revoked or suspended. A
 //! follower checks tokens against the state that it has applied. Forwarded requests carry the token, and the leader checks it again. Only SHA-256
 //! hashes of tokens are stored, and they are compared in constant time. Tokens are never logged.
 
@@ -103,6 +103,11 @@ impl Caller {
         self.role() != Some(Role::Shop) || self.name().is_some_and(|shop| order.belongs_to(shop))
     }
 
+    /// Returns false for a viewer, whose token may be in a wall screen or in Prometheus.
+    pub(crate) fn sees_guests(&self) -> bool {
+        self.role() != Some(Role::Viewer)
+    }
+
     /// Returns the actor for the audit log: the token's name, followed by a colon and the name that the caller supplied. Token names
     /// contain no colons, so the part before the first colon can be trusted. If authentication is disabled, the whole actor string is
     /// unverified.
@@ -145,7 +150,7 @@ impl Api {
                     found = Some(known);
                 }
             }
-            found.map(|known| Caller::Holder {
+            found.filter(|known| !known.is_suspended).map(|known| Caller::Holder {
                 token: known.new.id.clone(),
                 name: known.new.name.clone(),
                 role: known.new.role,

@@ -82,8 +82,8 @@ pub const OPEN: [Rule; 10] = [
     ("POST", "/v1/enrolment/person", Who::Anyone),
 ];
 
-/// The routes of release 0.5.0 that need a token. The length is part of this public type, so later routes are in `LATER_RULES`.
-pub const RULES: [Rule; 111] = [
+/// The routes that need a token.
+pub const RULES: &[Rule] = &[
     ("GET", "/metrics", READ_KITCHEN),
     ("GET", "/v1/access", ALL),
     ("GET", "/v1/orders", READ_ORDERS),
@@ -103,7 +103,7 @@ pub const RULES: [Rule; 111] = [
     ("POST", "/v1/pizzas/{id}/cancellation", PLACE_ORDERS),
     ("POST", "/v1/quotes", READ_ORDERS),
     ("GET", "/v1/pizzas/{id}", READ_ORDERS),
-    ("GET", "/v1/pizzas/{id}/label", READ_ORDERS),
+    ("GET", "/v1/pizzas/{id}/label", PLACE_ORDERS),
     ("GET", "/v1/pizzas/{id}/photos", READ_ORDERS),
     ("GET", "/v1/pizzas/{id}/photos/{sha256}", READ_ORDERS),
     ("GET", "/v1/pizzas/{id}/explanation", READ_ORDERS),
@@ -171,6 +171,8 @@ pub const RULES: [Rule; 111] = [
     ("GET", "/v1/cluster", READ_KITCHEN),
     ("GET", "/v1/cluster/backups", READ_KITCHEN),
     ("POST", "/v1/cluster/backups", Who::Root),
+    ("GET", "/v1/cluster/recovery-key", Who::Root),
+    ("POST", "/v1/cluster/recovery-key/rehearsal", Who::Root),
     ("GET", "/v1/cluster/configuration", ADMIN_ONLY),
     ("PATCH", "/v1/cluster/configuration", Who::Root),
     ("GET", "/v1/cluster/targets", READ_KITCHEN),
@@ -185,6 +187,7 @@ pub const RULES: [Rule; 111] = [
     ("GET", "/v1/tokens", ADMIN_ONLY),
     ("POST", "/v1/tokens", Who::Root),
     ("DELETE", "/v1/tokens/{id}", ADMIN_ONLY),
+    ("POST", "/v1/tokens/{id}/keep", Who::Root),
     ("GET", "/v1/invitations", ADMIN_ONLY),
     ("POST", "/v1/invitations", Who::Root),
     ("DELETE", "/v1/invitations/{id}", ADMIN_ONLY),
@@ -195,9 +198,6 @@ pub const RULES: [Rule; 111] = [
     ("POST", "/v1/webhooks/{id}/redelivery", ADMIN_ONLY),
     ("POST", "/v1/alerts/test", ADMIN_ONLY),
     ("GET", "/v1/alerts/receivers", ADMIN_ONLY),
-];
-
-const LATER_RULES: &[Rule] = &[
     ("POST", "/v1/incidents/{id}/claim", OPERATE),
     ("POST", "/v1/orders/{id}/erasure", OPERATE),
     ("GET", "/v1/problems", READ_KITCHEN),
@@ -209,7 +209,7 @@ const LATER_RULES: &[Rule] = &[
 
 /// Returns the rule of every route.
 pub fn list_rules() -> impl Iterator<Item = &'static Rule> {
-    OPEN.iter().chain(&RULES).chain(LATER_RULES)
+    OPEN.iter().chain(RULES)
 }
 
 /// Returns the callers that may use a route. HEAD is treated as GET.
@@ -252,7 +252,7 @@ mod tests {
 
     #[test]
     fn viewer_role_is_read_only_subset_of_operator() {
-        for (method, path, who) in RULES {
+        for &(method, path, who) in RULES {
             // Requesting a quote is read-only. It uses POST only because it needs a body.
             let reads = method == "GET" || path == "/v1/quotes";
             assert!(reads || !who.has(Role::Viewer), "{method} {path}");

@@ -5,12 +5,26 @@ use brigade_kitchen::people::incident::{Incident, Question};
 use brigade_kitchen::{Decision, Escalation, Kitchen, Millis, Misfit, Place, Stranded, Uncontrolled};
 
 use super::time::{rfc3339, until};
+use crate::headline::allergies::name_allergy;
 use crate::headline::question::{describe_question_at, write_prompt};
 use crate::headline::reach::write_cleared_prompt;
 
 pub use brigade_api::kitchen::incident::{AnswerView, DecisionBody, DecisionWord, EscalationView, IncidentView};
 
 pub fn describe_incident(incident: &Incident, kitchen: &Kitchen, now: Millis) -> IncidentView {
+    let mut view = describe_plainly(incident, kitchen, now);
+    view.message = name_allergy(view.message, &incident.question, kitchen);
+    view
+}
+
+/// Like `describe_incident`, for a viewer.
+pub(crate) fn describe_incident_without_guest(incident: &Incident, kitchen: &Kitchen, now: Millis) -> IncidentView {
+    // The kitchen finds an order's number by the whole question.
+    let message = describe_plainly(incident, kitchen, now).message;
+    IncidentView { message, ..describe_plainly(&incident.without_guest(), kitchen, now) }
+}
+
+fn describe_plainly(incident: &Incident, kitchen: &Kitchen, now: Millis) -> IncidentView {
     let mut view = IncidentView {
         id: incident.id,
         kind: kind(&incident.question).to_owned(),
@@ -97,7 +111,9 @@ fn set_subject(view: &mut IncidentView, question: &Question) {
             view.order = Some(order.to_string());
             view.words = words.iter().cloned().collect();
             // A client that does not know `words` must still show them.
-            view.question += &format!(". They wrote: {}", view.words.join(" | "));
+            if !words.is_empty() {
+                view.question += &format!(". They wrote: {}", view.words.join(" | "));
+            }
         }
         Question::NoOven(Stranded { recipe, cause, orders }) => {
             (view.recipe, view.orders) = (Some(recipe.to_string()), orders.iter().map(ToString::to_string).collect());

@@ -18,6 +18,7 @@ pub fn describe_token(token: &Token, wall: u64) -> TokenView {
         added_by: token.added_by.clone(),
         ends_at: token.ends_wall().map(rfc3339),
         ended: token.ends_wall().is_some_and(|ends| ends <= wall),
+        suspended: token.is_suspended,
         last_used: token.used_hour.map(|hour| rfc3339(hour.saturating_mul(3_600_000))),
     }
 }

@@ -6,25 +6,27 @@
 
 use futures::future::join_all;
 
-use brigade_kitchen::backend::assignment::ConfigurationVersion;
+use brigade_kitchen::backend::assignment::{ConfigurationVersion, SinceBackup};
 use brigade_kitchen::backend::feed::News;
 use brigade_kitchen::text::escape_controls;
 use brigade_kitchen::{AssignedOrder, AuditContext, BackendAnswer, Command, Epoch, Kitchen, Millis, OrderId, Reply};
 use brigade_protocol::Id;
-use brigade_protocol::exchange::{Configuration, ExchangeAnswer, Held};
+use brigade_protocol::exchange::{Assignment, Configuration, EXCHANGE_ITEMS_MAX, ExchangeAnswer, Held};
 use brigade_protocol::guests::{OrderAllergy, OrderHandover};
 use brigade_protocol::recall::RECEIPT_BYTES_MAX;
 use brigade_replica::RaftNode;
+use brigade_types::sale::Sale;
 
 use super::changes::plan_change;
+use super::request::wants_ready;
 
 /// Commands to propose.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Plan {
     /// Recipe and settings updates. Each item is a name, paired with either the command to propose or a parse error.
     pub configuration: Vec<(String, Result<Command, String>)>,
-    /// Commands that change an order's items. They are applied before the acknowledgements, because an acknowledgement can allow an order
-    /// to start, and the order's items must be up to date by then.
+    /// Commands that bring back a READY order, or change an order's items. They come before `follow`, which may revoke an order, or allow it
+    /// to start.
     pub changes: Vec<Command>,
     /// Everything else in the response, such as the lease and acknowledgements. None if nothing has changed.
     pub follow: Option<BackendAnswer>,
@@ -101,7 +103,11 @@ pub(crate) async fn follow_answer(
         refused.extend(said.map(|why| format!("{name}: {why}")));
     }
     for change in plan.changes {
-        node.propose_for(asked.clone(), change, Some(epoch)).await?;
+        let ready = if let Command::TakeAssignment(order) = &change { Some(order.id.clone()) } else { None };
+        let reply = node.propose_for(asked.clone(), change, Some(epoch)).await?.reply;
+        if let (Some(order), Reply::Refused(why)) = (ready, reply) {
+            tracing::warn!(order.id = %order, "Order {order} was ready before the restore, but can't be brought back: {why}");
+        }
     }
     if let Some(mut follow) = plan.follow {
         if let Some(followed) = &mut follow.configuration {
@@ -164,28 +170,12 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
     };
     let is_new = |order: &Id, number: u64| !is_here(order, number) && !has_pending_news(order, number);
     let assigned = answer.assignments.iter().filter(|a| is_new(&a.order, a.assignment));
-    let orders: Vec<AssignedOrder> = assigned
-        .filter_map(|a| {
-            let (id, items, note) = (order_id(&a.order)?, a.items.clone(), a.note.clone());
-            Some(AssignedOrder {
-                allergy: OrderAllergy::find(&answer.allergies, &a.order, a.assignment),
-                handover: OrderHandover::find(answer.handovers.as_deref(), &a.order),
-                id,
-                assignment: a.assignment,
-                items,
-                note,
-                priority: a.priority,
-                promise_ms: a.promise_ms,
-                ticket: a.ticket.clone(),
-                ready_wall: a.ready_wall,
-                is_restored: a.is_restored && kitchen.rules().settles_doubts(),
-                late_ms: a.late_ms.unwrap_or(0),
-                receipt: Some(a.receipt.clone())
-                    .filter(|receipt| receipt.len() <= RECEIPT_BYTES_MAX)
-                    .unwrap_or_default(),
-            })
-        })
-        .collect();
+    let orders: Vec<AssignedOrder> = assigned.filter_map(|a| convert_assignment(kitchen, answer, a)).collect();
+    let restored = answer.restored.iter().filter(|_| wants_ready(kitchen));
+    let ready = restored.flat_map(|restored| &restored.ready).filter_map(|ready| {
+        let order = convert_assignment(kitchen, answer, &ready.assignment)?;
+        Some(Command::TakeAssignment(AssignedOrder { ready_age_ms: Some(ready.age_ms), ..order }))
+    });
     let configuration = answer.configuration.as_ref();
     let standing = kitchen.meta().backend;
     let configuration = configuration.filter(|c| c.version > standing.find_asked_version());
@@ -198,10 +188,31 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
         answer.changes.iter().filter(|change| orders.iter().all(|new| new.id.as_str() != change.order.as_str()));
     Plan {
         configuration: configuration.map(list_steps).unwrap_or_default(),
-        changes: changes.filter_map(|change| plan_change(kitchen, change, &answer.allergies)).collect(),
+        changes: ready.chain(changes.filter_map(|change| plan_change(kitchen, change, &answer.allergies))).collect(),
         follow: follow(kitchen, answer, margin_ms, configuration, !orders.is_empty()),
         orders,
     }
+}
+
+fn convert_assignment(kitchen: &Kitchen, answer: &ExchangeAnswer, a: &Assignment) -> Option<AssignedOrder> {
+    let sale = || Sale::new(&a.sale.list_prices(&a.items), a.sale.daily_number);
+    Some(AssignedOrder {
+        allergy: OrderAllergy::find(&answer.allergies, &a.order, a.assignment),
+        handover: OrderHandover::find(answer.handovers.as_deref(), &a.order),
+        id: order_id(&a.order)?,
+        assignment: a.assignment,
+        items: a.items.clone(),
+        note: a.note.clone(),
+        priority: a.priority,
+        promise_ms: a.promise_ms,
+        ticket: a.ticket.clone(),
+        ready_wall: a.ready_wall,
+        is_restored: a.is_restored && kitchen.rules().settles_doubts(),
+        late_ms: a.late_ms.unwrap_or(0),
+        receipt: Some(a.receipt.clone()).filter(|receipt| receipt.len() <= RECEIPT_BYTES_MAX).unwrap_or_default(),
+        sale: kitchen.rules().heals_with_backend().then(sale).unwrap_or_default(),
+        ready_age_ms: None,
+    })
 }
 
 /// Builds the update for the lease, acknowledgements, revocations and cancellations. Returns None if nothing would change, so that polling
@@ -229,11 +240,19 @@ fn follow(
         revoked: answer.revoked.iter().filter_map(here).collect(),
         cancelled: cancelled.collect(),
         configuration: configuration.map(|c| ConfigurationVersion { version: c.version, refused: None }),
+        since_backup: answer.restored.as_ref().filter(|_| wants_ready(kitchen)).map(|restored| {
+            let collected =
+                restored.collected.iter().filter_map(|held| Some((order_id(&held.order)?, held.assignment)));
+            SinceBackup {
+                collected: collected.take(EXCHANGE_ITEMS_MAX).collect(),
+                highest_number: restored.highest_number,
+            }
+        }),
     };
     let waits = has_new || kitchen.orders().any(brigade_kitchen::Order::is_returnable);
     let renews = waits && follow.lease_until > standing.lease_until;
     let acknowledges = kitchen.feed().next().is_some_and(|o| o.number <= follow.acknowledged);
-    let says = follow.logged.is_some() || follow.configuration.is_some();
+    let says = follow.logged.is_some() || follow.configuration.is_some() || follow.since_backup.is_some();
     let ends = !follow.revoked.is_empty() || !follow.cancelled.is_empty();
     (renews || acknowledges || says || ends || !standing.known).then_some(follow)
 }

@@ -10,6 +10,7 @@ use brigade_protocol::exchange::{ExchangeRequest, Progress};
 use brigade_protocol::guests::{OrderAllergy, OrderHandover};
 use brigade_protocol::recall::{RECALLED_MAX, Recall, RecallPage, RecalledOrder};
 use brigade_replica::RaftNode;
+use brigade_types::sale::Sale;
 
 use super::request::{find_held, id, progress};
 use crate::leader::Status;
@@ -140,6 +141,7 @@ fn describe(order: &Order) -> Option<(u64, (RecalledOrder, Extras))> {
         details: order.describe_details(order.placed_at),
         priority: order.priority,
         answered: order.changes.answered,
+        sale: Sale::new(&order.prices, Some(order.daily_number).filter(|number| *number > 0)),
     };
     let extras = Extras {
         allergies: OrderAllergy::collect([(find_held(order)?, order.allergy.clone())]),

@@ -86,8 +86,14 @@ pub fn of(kitchen: &Kitchen, now: Millis, what: RequestContent) -> ExchangeReque
         outcomes,
         configuration: meta.backend.find_asked_version(),
         configuration_refused: meta.backend.configuration.refused.clone(),
+        counter: wants_ready(kitchen).then(|| kitchen.list_ready().map(id).take(EXCHANGE_ITEMS_MAX).collect()),
         ..ExchangeRequest::new(series(kitchen), now, kitchen.feed().next().map_or(meta.feed_last + 1, |o| o.number))
     }
+}
+
+/// Returns true while the kitchen waits for the READY orders that a restore may have lost.
+pub(super) fn wants_ready(kitchen: &Kitchen) -> bool {
+    kitchen.rules().heals_with_backend() && kitchen.meta().backend.needs_ready
 }
 
 /// Returns an ID for the current series of outcomes. Each series has its own sequence numbers. A new series begins when the kitchen's state

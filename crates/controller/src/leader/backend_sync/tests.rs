@@ -64,6 +64,7 @@ fn assignment(order: &str, number: u64) -> Assignment {
         ready_wall: None,
         late_ms: None,
         is_restored: false,
+        sale: Default::default(),
         receipt: String::new(),
     }
 }

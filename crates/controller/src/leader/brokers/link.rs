@@ -255,10 +255,10 @@ async fn run(links: Arc<Links>, node: RaftNode, link: usize, inbox: mpsc::Sender
                 warn!(broker = %url, "Broker {url} is not used: {why}");
             }
             Some(why) if error != reported && tests_path => {
-                warn!(broker = %url, error = %why, "Can't connect to broker {url} with a large packet. If it is running, check the network's MTU")
+                warn!(broker = %url, error = %why, "Can't connect to broker {url}. If its node is running and reachable, check the network's MTU")
             }
             Some(why) if error != reported => {
-                warn!(broker = %url, error = %why, "Can't connect to broker {url} with MQTT 5. See docs/operate/networks.md")
+                warn!(broker = %url, error = %why, "Can't connect to broker {url}. If it is running, see docs/operate/networks.md#brokers")
             }
             Some(_) | None => {}
         }

@@ -19,7 +19,6 @@ use brigade_replica::RaftNode;
 
 use super::initial_setup;
 use crate::leader::tenure::Shared;
-use crate::upgrade_record::is_managed;
 
 /// Delay before retrying a failed proposal.
 const RETRY: Duration = Duration::from_secs(1);
@@ -80,7 +79,7 @@ pub async fn run(shared: Arc<Shared>) {
 pub(super) async fn raise_at_start(shared: &Shared) -> Option<()> {
     let (members, heard) = (shared.node.peers(), shared.node.watch_rules().borrow().clone());
     // A new kitchen has no way back to lose, and a restored one has its backup.
-    let is_free = shared.node.with_kitchen(|kitchen| is_founding(kitchen) && !is_managed(kitchen));
+    let is_free = shared.node.with_kitchen(is_founding);
     let due = shared.node.with_kitchen(|kitchen| due_at_start(kitchen, members.into_keys(), &heard));
     if let Some(to) = due.filter(|to| is_free || is_allowed(shared, *to)) {
         shared.propose(Command::RaiseRules { to }).await?;

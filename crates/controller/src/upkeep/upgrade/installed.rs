@@ -41,26 +41,32 @@ impl Watcher {
 
     /// Cancels `restart` once this node has its turn.
     pub(crate) async fn run(self: Arc<Self>, upkeep: Arc<Upkeep>, restart: CancellationToken) {
-        let mut handled = None;
-        loop {
-            sleep(ASK_EVERY).await;
-            let Some(stamp) = self.find_replacement(&upkeep).filter(|stamp| handled != Some(*stamp)) else { continue };
-            if self.wait_for_turn(&upkeep, stamp).await {
-                info!("This node restarts with its new program");
-                self.is_due.store(true, Relaxed);
-                return restart.cancel();
-            }
-            upkeep.upgrade.report.lock().installed = None;
-            handled = self.find_replacement(&upkeep).filter(|present| *present == stamp);
+        let trial = async {
+            upkeep.run_trial(&self.program).await;
+            std::future::pending().await
+        };
+        tokio::select! {
+            biased;
+            () = trial => {}
+            () = self.watch(&upkeep) => restart.cancel(),
         }
     }
 
-    fn find_replacement(&self, upkeep: &Upkeep) -> Option<Stamp> {
-        let restarts = upkeep.node.with_kitchen(Record::read).restarts;
-        restarts.filter(|restarts| *restarts != Restarts::ByHand).and_then(|_| self.program.find_replacement())
+    async fn watch(&self, upkeep: &Upkeep) {
+        let mut handled = None;
+        loop {
+            sleep(ASK_EVERY).await;
+            let Some(stamp) = self.program.find_replacement().filter(|stamp| handled != Some(*stamp)) else { continue };
+            if self.wait_for_turn(upkeep, stamp).await {
+                info!("This node restarts with its new program");
+                return self.is_due.store(true, Relaxed);
+            }
+            upkeep.upgrade.report.lock().installed = None;
+            handled = self.program.find_replacement().filter(|present| *present == stamp);
+        }
     }
 
-    /// Returns false if the file is the running program, is replaced again, or must no longer be started.
+    /// Returns false if the file is the running program, or is replaced again.
     async fn wait_for_turn(&self, upkeep: &Upkeep, stamp: Stamp) -> bool {
         let program = self.program.clone();
         if matches!(tokio::task::spawn_blocking(move || program.has_same_bytes()).await, Ok(Ok(true))) {
@@ -69,7 +75,7 @@ impl Watcher {
         let found_at = boottime_ms();
         let mut check_at = found_at + QUIET_MS;
         let mut state = Installed { waits_for: "the program is being checked".to_owned(), ..Installed::default() };
-        while self.find_replacement(upkeep) == Some(stamp) {
+        while self.program.find_replacement() == Some(stamp) {
             if state.release.is_none() && boottime_ms() >= check_at {
                 self.check_program(upkeep, &mut state).await;
                 check_at = boottime_ms() + RECHECK_MS;
@@ -78,7 +84,7 @@ impl Watcher {
                 match upkeep.ask_for_turn(release).await {
                     // The configuration and the rules may have changed during the wait.
                     Ok(()) => match self.check_program(upkeep, &mut state).await {
-                        true => return self.find_replacement(upkeep) == Some(stamp),
+                        true => return self.program.find_replacement() == Some(stamp),
                         false => check_at = boottime_ms() + RECHECK_MS,
                     },
                     Err(Obstacle(why)) => state.waits_for = why,
@@ -127,7 +133,10 @@ impl Upkeep {
     async fn ask_for_turn(&self, release: String) -> Result<(), Obstacle> {
         let node = self.node.node_id();
         let request = TurnRequest { node, process: self.upgrade.report.lock().process, release: Some(release) };
-        let turn = self.node.with_kitchen(Record::read).turn;
+        let Record { turn, restarts } = self.node.with_kitchen(Record::read);
+        if restarts.is_none_or(|restarts| restarts == Restarts::ByHand) {
+            return Err(Obstacle("nodes are restarted by hand".to_owned()));
+        }
         let has_restarted = turn.is_some_and(|turn| turn.node == node && turn.process != request.process);
         let leader = self.node.leader().map(|leader| leader.node);
         if leader == Some(node) {

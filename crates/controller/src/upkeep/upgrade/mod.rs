@@ -1,23 +1,26 @@
 //! Upgrades a kitchen whose package has been replaced. Brigade distributes no programs: it only decides when a restart is safe.
 //!
 //! A node notices its new program (`installed`), and asks the leader for its turn (`turns`). The turn is in the replicated state
-//! (`upgrade_record`). Once all nodes run the new release, the kitchen can switch to its rules (`switch`).
+//! (`upgrade_record`). The new program must then pass its `trial`. Once all nodes run it, the kitchen can switch to its rules (`switch`).
 
 mod installed;
 mod switch;
+mod trial;
 mod turns;
 
 use std::collections::BTreeMap;
 
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
+use tokio::sync::mpsc;
 
 use brigade_api::Message;
 use brigade_api::kitchen::upgrade::{NodeUpgradeView, UpgradeView, describe_old_release};
 use brigade_kitchen::{Kitchen, Millis, NodeId, Rules};
 
 use super::{Member, Upkeep};
-use crate::upgrade_record::{Record, Turn, is_managed};
+use crate::leader::HandOverRequest;
+use crate::upgrade_record::{Record, Turn};
 
 pub(crate) use installed::Watcher;
 pub(crate) use turns::{TURN_PATH, TurnRequest};
@@ -40,6 +43,7 @@ pub(super) struct State {
     /// On the leader: the process of each healthy member, and since when it has been healthy (CLOCK_BOOTTIME).
     healthy: Mutex<BTreeMap<NodeId, (Option<u64>, Millis)>>,
     switch: Mutex<switch::Progress>,
+    handovers: mpsc::Sender<HandOverRequest>,
 }
 
 /// The part of a node's report that concerns upgrades.
@@ -49,8 +53,11 @@ pub(crate) struct Report {
     /// A random number that changes with each start. None until the node has reported.
     process: Option<u64>,
     pub installed: Option<Installed>,
-    /// The `rules_max` of each node that has postponed the switch, including former members.
-    postponed: BTreeMap<NodeId, Rules>,
+    /// The running program. None for a release that has no trials.
+    build: Option<trial::Build>,
+    has_passed: bool,
+    /// True while a power cut would start another program than the running one.
+    has_older_copy: bool,
     /// Why the backup before the switch has failed.
     backup_failure: Option<String>,
 }
@@ -68,10 +75,10 @@ pub(crate) struct Installed {
 }
 
 impl State {
-    pub(crate) fn load(data_dir: &std::path::Path) -> Self {
-        let postponed = switch::read_postponements(data_dir);
+    pub(crate) fn new(handovers: mpsc::Sender<HandOverRequest>) -> Self {
         Self {
-            report: Mutex::new(Report { process: Some(rand::random()), postponed, ..Report::default() }),
+            report: Mutex::new(Report { process: Some(rand::random()), ..Report::default() }),
+            handovers,
             changing: tokio::sync::Mutex::default(),
             healthy: Mutex::default(),
             switch: Mutex::default(),
@@ -96,6 +103,8 @@ impl Upkeep {
             } else if let Some(installed) = report.upgrade.installed {
                 view.installed = installed.release;
                 view.waits_for = Some(installed.waits_for);
+            } else if report.upgrade.has_older_copy {
+                view.waits_for = Some("its program is on trial, until a node has led with it".to_owned());
             }
             view
         };
@@ -120,9 +129,11 @@ impl Upkeep {
     pub(super) fn list_upgrade_problems(&self, members: &[Member]) -> Vec<Message> {
         let turn = self.node.with_kitchen(Record::read).turn;
         let overdue = turn.filter(|turn| turn.release.is_some() && self.node.now() > turn.since + RETURN_MS);
+        let leader = self.node.leader().map(|leader| leader.node);
         let list_own = |Member { node, is_responding, report, .. }: &Member| {
             let Report { process, installed, backup_failure, .. } = &report.upgrade;
-            let has_left = |turn: &Turn| turn.node == *node && !(*is_responding && turn.process == *process);
+            let is_here = |turn: &Turn| *is_responding && (turn.process == *process || leader == Some(*node));
+            let has_left = |turn: &Turn| turn.node == *node && !is_here(turn);
             let problems = [
                 (overdue.as_ref().is_some_and(has_left), "upgrade.no_return"),
                 (installed.as_ref().is_some_and(|it| it.is_refused), "upgrade.refused"),
@@ -134,10 +145,11 @@ impl Upkeep {
         members.iter().flat_map(list_own).flatten().chain(self.find_reminder()).collect()
     }
 
-    /// Returns a reminder if the switch to the newest rules waits on purpose.
+    /// Returns a reminder while the upgrade is not finished.
     fn find_reminder(&self) -> Option<Message> {
-        let is_deliberate = self.node.with_kitchen(is_managed) || !self.upgrade.report.lock().postponed.is_empty();
-        (is_deliberate && self.node.with_kitchen(Kitchen::rules) == Rules::OLDEST).then(describe_waiting_rules)
+        // A new kitchen has the older rules for a moment.
+        let is_waiting = |kitchen: &Kitchen| kitchen.rules() == Rules::OLDEST && kitchen.cluster().id.is_some();
+        self.node.with_kitchen(is_waiting).then(describe_waiting_rules)
     }
 }
 

@@ -1,8 +1,10 @@
 //! The leader's part in restarts: gives one node at a time its turn, and ends that turn once the node is back and steady.
 //!
-//! A turn never ends while its node is away, so a program that does not work reaches only one node.
+//! A turn never ends while its node is away, or before its program has passed its `trial`. A program that does not work therefore reaches
+//! only one node.
 
 use serde::{Deserialize, Serialize};
+use tokio::sync::oneshot;
 use tracing::info;
 
 use brigade_api::kitchen::upgrade::Restarts;
@@ -11,6 +13,7 @@ use brigade_kitchen::{Millis, NodeId, Reply};
 
 use super::{Obstacle, Record};
 use crate::headline::is_closed;
+use crate::leader::HandOverRequest;
 use crate::upgrade_record::Turn;
 use crate::upkeep::{Member, Upkeep};
 
@@ -62,7 +65,7 @@ fn find_obstacle(scene: &Scene, record: &Record, request: &TurnRequest) -> Optio
     let goes_last = request.node == scene.leader && request.release.is_some();
     let is_behind = |other: &&Standing| other.has_installed || other.release != request.release;
     if let Some(turn) = record.turn.as_ref().filter(|turn| turn.node != request.node) {
-        Some(format!("node {} has the turn, until it is back and steady", turn.node))
+        Some(format!("node {} has the turn, until it is back and steady, and has led with any new program", turn.node))
     } else if others().count() == scene.members.len() {
         Some(format!("node {} is not a member", request.node))
     } else if request.release.is_none() && scene.members.iter().any(|it| it.node == request.node && it.is_unproven) {
@@ -77,6 +80,8 @@ fn find_obstacle(scene: &Scene, record: &Record, request: &TurnRequest) -> Optio
     } else if record.turn.is_some() {
         // The node is on its way back from a program that does not work.
         None
+    } else if let Some(other) = others().find(|other| other.is_unproven).filter(|_| request.release.is_some()) {
+        Some(format!("the new program has not passed its check or its trial on node {}", other.node))
     } else if let Some(other) = others().find(is_behind).filter(|_| goes_last) {
         Some(format!("the leader goes last, and node {} does not run this program yet", other.node))
     } else if record.restarts == Some(Restarts::WhenClosed) && !scene.is_closed {
@@ -162,13 +167,34 @@ impl Upkeep {
         let Some(turn) = self.node.with_kitchen(Record::read).turn.filter(|_| self.node.is_leading()) else { return };
         let process = self.upgrade.healthy.lock().get(&turn.node).map(|(process, _)| *process);
         let is_done = process != Some(turn.process) || self.node.now() > turn.since + UNUSED_MS;
-        if !self.node.is_member(turn.node) || (is_done && self.is_steady(turn.node)) {
+        let is_back = is_done && self.is_steady(turn.node);
+        if is_back && turn.release.is_some() && self.must_lead(turn.node) {
+            self.start_trial(&turn).await;
+        } else if is_back || !self.node.is_member(turn.node) {
             let end = |record: &mut Record| {
                 record.turn.take_if(|present| *present == turn);
                 Ok(())
             };
             if self.change_record(end).await.is_ok() {
                 info!("The turn of node {} has ended", turn.node);
+            }
+        }
+    }
+
+    /// Returns true if the node's program has not passed its trial, and the node is able to lead.
+    fn must_lead(&self, node: NodeId) -> bool {
+        let member = self.list_members().into_iter().find(|member| member.node == node && !member.is_witness);
+        let is_on_trial = member.is_some_and(|it| it.report.upgrade.build.is_some() && !it.report.upgrade.has_passed);
+        is_on_trial && self.node.sideline_of(node).is_none() && self.node.status().voters.contains_key(&node)
+    }
+
+    /// Hands the leadership to the node that has the turn. The attempts end after `UNUSED_MS`, but the node keeps its turn.
+    async fn start_trial(&self, turn: &Turn) {
+        if turn.node != self.node.node_id() && self.node.now() <= turn.since + UNUSED_MS {
+            info!("Node {} takes over for the trial of its new program", turn.node);
+            let (answer, answered) = oneshot::channel();
+            if self.upgrade.handovers.send(HandOverRequest { to: Some(turn.node), answer }).await.is_ok() {
+                drop(answered.await);
             }
         }
     }
@@ -237,10 +263,11 @@ mod tests {
     }
 
     #[test]
-    fn script_cannot_reboot_into_refused_program() {
+    fn refused_program_reaches_no_node_by_reboot_or_by_turn() {
         let (mut scene, record) = open_kitchen();
         scene.members[1].is_unproven = true;
         assert_eq!(list_admitted(&scene, &record, None), [1, 3]);
+        assert_eq!(list_admitted(&scene, &record, Some(NEW)), [2], "no other node may try that program");
     }
 
     #[test]

@@ -183,7 +183,7 @@ async fn repeat(
 fn show(view: &UpgradeView) -> String {
     let restarts = match view.restarts {
         Some(restarts) => text(restarts).replace('_', "-"),
-        None => "not set: restart nodes by hand, and the rules switch after the last one".to_owned(),
+        None => "not set: restart nodes by hand".to_owned(),
     };
     let state = match &view.finish_waits_for {
         Some(why) => format!("The switch waits, because {}", text(why)),

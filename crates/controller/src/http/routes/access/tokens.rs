@@ -8,12 +8,12 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use brigade_host::clock::wall_ms;
-use brigade_kitchen::{Command, Millis, NewToken, Reply, Role, TokenId};
+use brigade_kitchen::{AuditContext, Command, Millis, NewToken, Reply, Role, TokenId};
 use brigade_web::access::token::{check_lifetime, check_name, respond_with_secret};
 
 use crate::http::access::{self, Caller, Mode};
 use crate::http::answer::Answer;
-use crate::http::extract::{Existing, Id, Json, Plain, Query, key_of};
+use crate::http::extract::{Consistency, Existing, Id, Json, Plain, Query, key_of};
 use crate::http::problems::{Kind, Problem};
 use crate::http::requester::Requester;
 use crate::http::state::Api;
@@ -112,7 +112,8 @@ pub(crate) async fn add(
 
 /// `DELETE /v1/tokens/{id}`: revokes an API token.
 ///
-/// Each replica rejects the token as soon as it has applied the change. To revoke a legacy token whose ID is `.` or `..`, use `~.` or `~..`
+/// The unused sign-in links for the token's owner end too, and so do the unused invitations that they have made. Each replica rejects the
+/// token as soon as it has applied the change. To revoke a legacy token whose ID is `.` or `..`, use `~.` or `~..`
 /// in the path.
 #[utoipa::path(
     delete,
@@ -138,4 +139,34 @@ pub(crate) async fn revoke(
     let actor = asked.actor.clone();
     api.write(asked, Command::RevokeToken { token: id.clone(), even_last, actor }).await?;
     known.or(|| brigade_kitchen::Refusal::UnknownToken { token: id.clone() }.into())
+}
+
+/// `POST /v1/tokens/{id}/keep`: lets a token work again after a restore.
+///
+/// A restore suspends the backup's tokens, because some may have been revoked since.
+#[utoipa::path(
+    post,
+    path = "/v1/tokens/{id}/keep",
+    operation_id = "keep_token",
+    tag = "access",
+    params(("id" = IdText, Path, description = "Token ID.")),
+    responses((status = 200, body = TokenView)),
+    extensions(("x-problems" = json!([Kind::UnknownToken]))),
+)]
+pub(crate) async fn keep(
+    State(api): State<Api>,
+    requester: Requester,
+    Id(Existing(id)): Id<Existing<TokenId>>,
+) -> Result<Answer<TokenView>, Problem> {
+    let unknown = || brigade_kitchen::Refusal::UnknownToken { token: id.clone() }.into();
+    let known = api.read(Consistency::Linearizable, |kitchen, _| kitchen.token(&id).cloned()).await?.or(unknown)?.body;
+    if known.is_suspended {
+        let asked = AuditContext {
+            change: format!("{}, kept after a restore", known.new.name),
+            ..requester.context_from_headers()?
+        };
+        let actor = asked.actor.clone();
+        api.write(asked, Command::AddToken { new: known.new, first: false, actor }).await?;
+    }
+    api.read_now(|kitchen, _| kitchen.token(&id).map(|token| describe_token(token, wall_ms()))).or(unknown)
 }

@@ -5,6 +5,7 @@ pub(crate) mod backend;
 pub(crate) mod backup;
 pub(crate) mod configuration;
 pub(crate) mod enrolment;
+pub(crate) mod recovery_key;
 pub(crate) mod upgrade;
 pub(crate) mod upkeep;
 

@@ -36,8 +36,6 @@ pub(crate) async fn show(State(api): State<Api>) -> Answer<UpgradeView> {
 }
 
 /// `PUT /v1/upgrade/restarts`: says when nodes restart with a newly installed program.
-///
-/// From then on, the kitchen switches to newer rules only by a decision.
 #[utoipa::path(
     put,
     path = "/v1/upgrade/restarts",

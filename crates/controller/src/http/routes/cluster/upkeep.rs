@@ -48,6 +48,7 @@ pub(crate) async fn request_backups(State(api): State<Api>) -> Answer<BackupRequ
 
 pub(crate) fn describe_backups(api: &Api) -> BackupsView {
     let mut view = BackupsView::default();
+    view.recovery_key_rehearsed = api.node().with_kitchen(|k| k.enrolment().recovery_key().map(|key| key.is_rehearsed));
     let Some(upkeep) = &api.0.upkeep else { return view };
     let members = upkeep.list_members();
     let own =

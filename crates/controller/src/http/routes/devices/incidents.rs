@@ -6,6 +6,7 @@ use utoipa::IntoParams;
 
 use brigade_kitchen::{Command, Refusal};
 
+use crate::http::access::Caller;
 use crate::http::answer::Answer;
 use crate::http::extract::{Consistency, Id, Json, MaybeJson, Plain, Query};
 use crate::http::problems::{Kind, Problem};
@@ -13,7 +14,8 @@ use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
 use crate::http::views::Items;
 use crate::http::views::incident::{
-    DecisionBody, EscalationView, IncidentView, describe_escalation, describe_incident, read_decision, remove_clearance,
+    DecisionBody, EscalationView, IncidentView, describe_escalation, describe_incident,
+    describe_incident_without_guest, read_decision, remove_clearance,
 };
 
 /// Query parameters, such as `?open=true`.
@@ -41,12 +43,14 @@ pub(crate) struct ListQuery {
 )]
 pub(crate) async fn list(
     State(api): State<Api>,
+    caller: Caller,
     Query(q): Query<ListQuery>,
 ) -> Result<Answer<Items<IncidentView>>, Problem> {
     let is_isolated = api.is_isolated();
     let read = api.read(q.consistency, |kitchen, now| {
         let incidents = kitchen.incidents().filter(|i| q.open.is_none_or(|open| open == i.answer.is_none()));
-        let views = incidents.map(|i| (i, describe_incident(i, kitchen, now)));
+        let describe = if caller.sees_guests() { describe_incident } else { describe_incident_without_guest };
+        let views = incidents.map(|i| (i, describe(i, kitchen, now)));
         views.map(|(i, view)| if is_isolated { remove_clearance(view, i) } else { view }).collect()
     });
     Ok(read.await?.map(|items| Items { items }))

@@ -14,7 +14,6 @@ use serde::Deserialize;
 use utoipa::IntoParams;
 
 use brigade_host::clock::wall_ms;
-use brigade_kitchen::Kitchen;
 use brigade_replica::Sideline;
 
 use crate::headline::{Control, ReplicaFacts, describe_backend_problem, describe_isolation, find_backend_problem};
@@ -119,23 +118,13 @@ fn warnings(api: &Api, replica: &ReplicaFacts) -> Vec<String> {
     let backend = api.read_now(|kitchen, now| find_backend_problem(kitchen, now, replica.backend_problem)).body;
     let backend = backend.map(|problem| describe_backend_problem(problem).to_english());
     let warnings = [space.is_low().then_some(low), in_maintenance, api.node().clock_warning(), backend];
-    let outdated = replica.outdated_members.iter().map(|member| describe_outdated_member(api, *member));
     let cloned = replica.cloned_nodes.iter().map(|node| {
         format!("node {node} runs on two machines: run `brigade reset` on the copy, and let it join with a new code")
     });
     let upkeep = api.0.upkeep.iter().flat_map(|upkeep| upkeep.list_problems()).map(|problem| problem.summary);
     // This route needs no token, so it names no webhook.
     let upkeep = upkeep.filter(|summary| !summary.values.contains_key("webhook")).map(|summary| summary.text);
-    warnings.into_iter().flatten().chain(outdated).chain(cloned).chain(upkeep).collect()
-}
-
-fn describe_outdated_member(api: &Api, member: u64) -> String {
-    let (current, newest) = (api.node().with_kitchen(Kitchen::rules), api.node().options().rules_max);
-    let cause = match api.node().watch_rules().borrow().get(&member) {
-        Some(rules) => format!("supports only version {rules}. Upgrade it"),
-        None => "has not reported its version. Start it, or remove it from the cluster".to_owned(),
-    };
-    format!("the kitchen uses rules version {current} instead of {newest}, because node {member} {cause}")
+    warnings.into_iter().flatten().chain(cloned).chain(upkeep).collect()
 }
 
 fn reasons(api: &Api) -> Vec<String> {

@@ -14,10 +14,12 @@ use brigade_kitchen::orders::order::RemakeRequest;
 use brigade_kitchen::{ArchivedOrder, AuditContext, RecipeId, Refusal};
 use brigade_protocol::Id as IdText;
 
+use crate::http::access::Caller;
 use crate::http::answer::Answer;
 use crate::http::extract::{Consistency, Id, Plain, Query};
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
+use crate::http::views::guests::HasGuests;
 use crate::http::views::order::OrderView;
 
 const DAY_MS: u64 = 24 * 3_600_000;
@@ -43,6 +45,12 @@ pub(crate) struct Recipients {
     items: Vec<OrderView>,
     /// False if earlier hand-outs may be missing.
     complete: bool,
+}
+
+impl HasGuests for Recipients {
+    fn hide_guests(&mut self) {
+        self.items.hide_guests();
+    }
 }
 
 /// Returns the record of a caller's decision to accept conflicts.
@@ -89,6 +97,7 @@ pub(crate) async fn list_conflicts(
 )]
 pub(crate) async fn list_recipients(
     State(api): State<Api>,
+    caller: Caller,
     Id(id): Id<RecipeId>,
     Query(query): Query<Plain>,
 ) -> Result<Answer<Recipients>, Problem> {
@@ -102,7 +111,7 @@ pub(crate) async fn list_recipients(
     let found = tokio::task::spawn_blocking(move || find_recipients(&api, &id, since));
     let mut found = found.await.map_err(Problem::storage)??;
     found.complete &= journal_since.is_some_and(|wall| wall <= since);
-    Ok(read.map(|_| found))
+    Ok(read.map(|_| found).show_to(&caller))
 }
 
 fn find_recipients(api: &Api, recipe: &RecipeId, since_wall: u64) -> Result<Recipients, Problem> {

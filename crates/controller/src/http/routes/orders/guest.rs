@@ -12,7 +12,7 @@ use brigade_kitchen::people::incident;
 use brigade_kitchen::{ArchivedOrder, Kitchen, Millis, Order, OrderId, OrderStatus};
 use brigade_protocol::Id as IdText;
 use brigade_protocol::exchange::Step;
-use brigade_web::guest::{GuestLink, GuestQuery, GuestView, LinkQuery, Signer, Stage, Subject};
+use brigade_web::guest::{GuestLink, GuestQuery, GuestView, LinkQuery, Signer, Stage, Subject, has_link_ended};
 use brigade_web::ticket::GuestTicket;
 
 use super::unknown;
@@ -30,7 +30,7 @@ use crate::names::{find_number, name_recipe};
 
 /// `GET /v1/orders/{id}/guest-link`: returns a link that lets the guest track this order.
 ///
-/// The link grants no other access. It works on any replica for as long as your token is valid.
+/// The link grants no other access. It works on any replica while your token is valid, and until a day after the hand-out.
 #[utoipa::path(
     get,
     path = "/v1/orders/{id}/guest-link",
@@ -100,7 +100,8 @@ pub(crate) async fn show(
         })
     };
     let closed = |closed @ ArchivedOrder { order, .. }: &ArchivedOrder| {
-        is_signed(order).then(|| {
+        let ended_wall = order.collected.map(|(_, wall)| wall).or(order.ended_wall).unwrap_or(order.placed_wall);
+        (is_signed(order) && !has_link_ended(ended_wall, api.node().agreed_wall_ms())).then(|| {
             // A guest who has been served must see a correction too.
             let mut corrected = closed.clone();
             api.node().with_kitchen(|kitchen| kitchen.add_present_allergens(&mut corrected));
@@ -126,7 +127,8 @@ fn find_signer(api: &Api, id: &str) -> Option<Signer> {
         (Mode::Tokens, "") => access.admin.clone()?,
         (Mode::Tokens, _) => api.node().with_kitchen(|kitchen| {
             let token = kitchen.token(&id.parse().ok()?)?;
-            token.ends_wall().is_none_or(|ends| wall_ms() < ends).then(|| token.new.hash.clone())
+            let is_valid = !token.is_suspended && token.ends_wall().is_none_or(|ends| wall_ms() < ends);
+            is_valid.then(|| token.new.hash.clone())
         })?,
     };
     Some(Signer { id: id.to_owned(), hash: hash.into() })

@@ -34,7 +34,8 @@ pub(crate) struct ListQuery {
     #[serde(default)]
     #[param(value_type = Option<StatusFilterWord>, inline)]
     status: Option<String>,
-    /// Return only orders with this number, ID or reference, or with these words in the guest's name or phone number.
+    /// Return only orders with this number, ID or reference, or with these words in the guest's name or phone number. A viewer
+    /// can't search by the last two.
     #[serde(default)]
     #[param(max_length = 100)]
     search: Option<String>,
@@ -104,27 +105,30 @@ pub(crate) async fn list(
     let filter = filter.map_err(|e| Problem::new(Kind::BadQuery, e))?;
     let limit = page_limit(query.limit, 50, PAGE_MAX)?;
     let search = Search::parse(query.search.as_deref()).map_err(|why| Problem::new(Kind::BadQuery, why))?;
+    let search = if caller.sees_guests() { search } else { search.without_guests() };
     let page = Page { filter, search, limit, cursor: query.cursor, direction: query.order };
     // Read the open orders before the archive. That way, an order that is closed between the two reads is found twice rather than missed.
     let open = api.read(query.consistency, |kitchen, now| page.open(&api, &caller, kitchen, now)).await?;
     if filter.is_open_only() {
-        return Ok(open.map(|orders| page.build_page(Found { orders, scanned_upto: None })));
+        return Ok(open.map(|orders| page.build_page(Found { orders, scanned_upto: None })).show_to(&caller));
     }
     api.wait_until_written(open.index).await?;
-    let (reader, scan) = (api.clone(), page.clone());
+    let (reader, scan, asker) = (api.clone(), page.clone(), caller.clone());
     let closed =
-        tokio::task::spawn_blocking(move || scan.closed(&reader, &caller)).await.map_err(Problem::storage)??;
-    Ok(open.map(|mut orders| {
-        orders.extend(closed.orders);
-        page.build_page(Found { orders, scanned_upto: closed.scanned_upto })
-    }))
+        tokio::task::spawn_blocking(move || scan.closed(&reader, &asker)).await.map_err(Problem::storage)??;
+    Ok(open
+        .map(|mut orders| {
+            orders.extend(closed.orders);
+            page.build_page(Found { orders, scanned_upto: closed.scanned_upto })
+        })
+        .show_to(&caller))
 }
 
 impl Page {
     fn matches(&self, order: &Order) -> bool {
         let daily_number = Some(order.daily_number).filter(|number| *number > 0);
         self.filter.matches(order)
-            && self.search.matches(order.id.as_str(), daily_number, &order.ticket, &order.handover.phone)
+            && self.search.matches(order.id.as_str(), daily_number, &order.ticket, order.handover.phone.reveal())
     }
 
     fn is_after_cursor(&self, number: u64) -> bool {

@@ -60,7 +60,7 @@ fn read_handover(body: &NewOrderBody) -> Handover {
 fn read_ticket(body: &NewOrderBody) -> Ticket {
     Ticket {
         display_number: body.display_number.clone(),
-        guest_name: body.guest_name.clone(),
+        guest_name: body.guest_name.as_str().into(),
         reference: body.reference.clone(),
     }
 }
@@ -222,7 +222,7 @@ pub(crate) async fn show(
         let view = describe_with_forecast(order, kitchen, now, Forecast::compute(order, kitchen));
         PricedOrder { order: view, total: kitchen.price_order(order) }
     };
-    api.find(&caller, query.consistency, &id, open, |closed| api.price_closed(closed)).await
+    Ok(api.find(&caller, query.consistency, &id, open, |closed| api.price_closed(closed)).await?.show_to(&caller))
 }
 
 /// `DELETE /v1/orders/{id}`: cancels an order.

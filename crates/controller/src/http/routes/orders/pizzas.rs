@@ -33,11 +33,11 @@ pub(crate) async fn show(
 ) -> Result<Answer<PizzaView>, Problem> {
     let seen = api.read(query.consistency, |kitchen, now| find_open(&caller, id, kitchen, now)).await?;
     if seen.body.is_some() {
-        return seen.or(|| unknown(id));
+        return Ok(seen.or(|| unknown(id))?.show_to(&caller));
     }
     api.wait_until_written(seen.index).await?;
     let archived = find_archived(&api, &caller, id)?;
-    seen.map(|_| archived).or(|| unknown(id))
+    Ok(seen.map(|_| archived).or(|| unknown(id))?.show_to(&caller))
 }
 
 /// `POST /v1/pizzas/{id}/remake`: discards a bad pizza and remakes it.

@@ -6,9 +6,10 @@ use brigade_api::kitchen::timeline::OrderTimeline;
 use brigade_host::clock::wall_ms;
 use brigade_kitchen::OrderId;
 use brigade_protocol::Id as IdText;
-use brigade_report::{build_timeline, find_by_number};
+use brigade_report::{build_timeline, build_timeline_without_guest, find_by_number};
 
 use super::unknown;
+use crate::http::access::Caller;
 use crate::http::answer::Answer;
 use crate::http::extract::{Existing, Id, Plain, Query};
 use crate::http::problems::{Kind, Problem};
@@ -32,12 +33,14 @@ const FOUND_MAX: usize = 20;
 )]
 pub(crate) async fn show(
     State(api): State<Api>,
+    caller: Caller,
     Id(Existing(id)): Id<Existing<OrderId>>,
     Query(query): Query<Plain>,
 ) -> Result<Answer<OrderTimeline>, Problem> {
+    let build = if caller.sees_guests() { build_timeline } else { build_timeline_without_guest };
     let read = || {
         let id = id.clone();
-        api.read_past(query.consistency, move |source| build_timeline(source, &id, wall_ms()))
+        api.read_past(query.consistency, move |source| build(source, &id, wall_ms()))
     };
     let answer = read().await?;
     // An order that is being closed leaves the state shortly before it reaches the archive. The second read waits for that.
@@ -59,6 +62,7 @@ pub(crate) async fn show(
 )]
 pub(crate) async fn find(
     State(api): State<Api>,
+    caller: Caller,
     Id(number): Id<u32>,
     Query(query): Query<DayQuery>,
 ) -> Result<Answer<Items<OrderView>>, Problem> {
@@ -69,5 +73,5 @@ pub(crate) async fn find(
         items
             .push(api.find_order_on_replica(id, describe_open_order, |closed| api.describe_closed(closed)).await?.body);
     }
-    Ok(found.map(|_| Items { items }))
+    Ok(found.map(|_| Items { items }).show_to(&caller))
 }

@@ -14,6 +14,7 @@ use brigade_report::{Period, build_report, write_csv, write_workbook};
 
 use super::day_schemas::{Day, Week};
 use super::files::{FileFormat, attach_workbook};
+use crate::http::access::Caller;
 use crate::http::answer::Answer;
 use crate::http::extract::{Consistency, Query};
 use crate::http::problems::{Kind, Problem};
@@ -124,11 +125,12 @@ impl ReportQuery {
 )]
 pub(crate) async fn show(
     State(api): State<Api>,
+    caller: Caller,
     headers: HeaderMap,
     Query(query): Query<ReportQuery>,
 ) -> Result<Response, Problem> {
     let period = query.to_period(&api)?;
-    let report = api.read_past(query.consistency, move |source| build_report(source, &period)).await?;
+    let report = api.read_past(query.consistency, move |source| build_report(source, &period)).await?.show_to(&caller);
     let format = query.format.unwrap_or_else(|| FileFormat::accepted(&headers));
     if format == FileFormat::Xlsx {
         return Ok(attach_workbook("report", write_workbook(&report.body, query.language)));
