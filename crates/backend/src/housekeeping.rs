@@ -14,6 +14,7 @@ use crate::core::Core;
 use crate::feed::CHANGES_KEEP_MS;
 use crate::health::Priority;
 use crate::kitchens::overview::DAYS_MAX;
+use crate::recovery::{backups, erasures};
 use crate::signals::ChangeSignals;
 use crate::store::{self, Connection, Error};
 
@@ -35,7 +36,8 @@ pub struct Housekeeping {
 impl Housekeeping {
     /// Runs until the future is dropped.
     pub(crate) async fn keep_house(&self) {
-        tokio::join!(self.keep_pruning(), crate::recovery::backups::run(self.core.options(), &self.backups));
+        let options = self.core.options();
+        tokio::join!(self.keep_pruning(), backups::run(options, &self.backups), erasures::run(options));
     }
 
     async fn keep_pruning(&self) {
@@ -59,12 +61,12 @@ impl Housekeeping {
         let logs_ms = options.logs_keep_hours * HOUR_MS;
         self.core.store().write(move |c| Box::pin(prune_small_tables(c, logs_ms, wall))).await?;
         // A refused import contains the guest's data.
-        let import_days = options.find_guests_keep_days();
+        let import_days = self.core.find_guests_keep_days();
         let batches: [(u64, Batch); 4] = [
             (import_days.unwrap_or(0) * DAY_MS, |c, wall| Box::pin(store::delete_old_imports(c, wall))),
             (logs_ms, |c, wall| Box::pin(store::delete_old_logs(c, wall))),
             (options.orders_keep_days * DAY_MS, |c, wall| Box::pin(store::delete_old_orders(c, wall))),
-            (options.guests_keep_days * DAY_MS, |c, wall| Box::pin(store::erase_guests(c, wall))),
+            (self.core.read_guests_keep_days() * DAY_MS, |c, wall| Box::pin(store::erase_guests(c, wall))),
         ];
         let mut has_more = false;
         for (keep_ms, batch) in batches {
@@ -75,6 +77,17 @@ impl Housekeeping {
             has_more |= is_due;
         }
         Ok(has_more)
+    }
+}
+
+impl Core {
+    fn read_guests_keep_days(&self) -> u64 {
+        self.options().guests_keep_days.unwrap_or_else(|| self.state.lock().default_keep_days)
+    }
+
+    /// Returns the time after which no closed order has its guest, whether it is erased or deleted.
+    pub(crate) fn find_guests_keep_days(&self) -> Option<u64> {
+        [self.read_guests_keep_days(), self.options().orders_keep_days].into_iter().filter(|days| *days > 0).min()
     }
 }
 

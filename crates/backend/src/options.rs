@@ -66,8 +66,10 @@ pub struct Options {
     pub logs_keep_hours: u64,
     /// Closed orders and their history are deleted after this many days. 0 keeps them for ever.
     pub orders_keep_days: u64,
-    /// The guest's name, place and notes are erased from closed orders after this many days. 0 keeps them as long as the order.
-    pub guests_keep_days: u64,
+    /// The guest's name, place and notes are erased from closed orders after this many days. 0 keeps them as long as the order. A new
+    /// database has 90.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub guests_keep_days: Option<u64>,
     /// Scheduled backups of a SQLite database.
     pub backup: BackupOptions,
     /// Longest time for a database call, including the wait for a connection: 1 s to 1 min.
@@ -182,7 +184,7 @@ impl Default for Options {
             started_fail_ms: 3_600_000,
             logs_keep_hours: 168,
             orders_keep_days: 0,
-            guests_keep_days: 0,
+            guests_keep_days: None,
             backup: BackupOptions::default(),
             database_timeout_ms: 10_000,
             serverless: false,
@@ -196,11 +198,6 @@ impl Default for Options {
 }
 
 impl Options {
-    /// Returns the time after which no closed order has its guest, whether it is erased or deleted.
-    pub(crate) fn find_guests_keep_days(&self) -> Option<u64> {
-        [self.guests_keep_days, self.orders_keep_days].into_iter().filter(|days| *days > 0).min()
-    }
-
     /// Returns an error message for each invalid value. Each message names the configuration key.
     pub fn faults(&self) -> Vec<String> {
         let ranges = [
@@ -213,7 +210,7 @@ impl Options {
             ("started_fail_ms", self.started_fail_ms, 60_000, 604_800_000),
             ("logs_keep_hours", self.logs_keep_hours, 1, 87_600),
             ("orders_keep_days", self.orders_keep_days, 0, 36_500),
-            ("guests_keep_days", self.guests_keep_days, 0, 36_500),
+            ("guests_keep_days", self.guests_keep_days.unwrap_or(0), 0, 36_500),
             ("backup.every_h", self.backup.every_h, 1, 8_760),
             ("backup.keep", self.backup.keep, 1, 10_000),
             ("database_timeout_ms", self.database_timeout_ms, 1_000, 60_000),

@@ -43,6 +43,8 @@ pub struct FakeKitchen {
     pub orders: BTreeMap<Id, RecalledOrder>,
     /// The allergies of `orders`.
     pub allergies: BTreeMap<Id, Allergy>,
+    /// The orders that each request reports as erased.
+    pub erased: Option<Vec<Id>>,
     recall: Option<Recall>,
 }
 
@@ -84,6 +86,7 @@ impl FakeKitchen {
             lease_until: 0,
             orders: BTreeMap::new(),
             allergies: BTreeMap::new(),
+            erased: None,
             recall: None,
         }
     }
@@ -96,6 +99,7 @@ impl FakeKitchen {
             report: Some(self.report.clone()),
             logs: self.logs.clone(),
             configuration: self.configuration,
+            erased: self.erased.clone(),
             allergies: Some(self.list_allergies()),
             recalled: self.recall.map(|recall| RecallPage {
                 recall,
@@ -256,7 +260,7 @@ impl FakeKitchen {
 }
 
 fn remember(assignment: &Assignment) -> RecalledOrder {
-    let Assignment { order, assignment, items, note, priority, promise_ms, ticket, ready_wall, receipt, .. } =
+    let Assignment { order, assignment, items, note, priority, promise_ms, ticket, ready_wall, receipt, sale, .. } =
         assignment.clone();
     let (details, status) = (OrderDetails { note, ticket, ready_wall, promise_ms }, Progress::Accepted);
     RecalledOrder {
@@ -270,5 +274,6 @@ fn remember(assignment: &Assignment) -> RecalledOrder {
         details,
         priority,
         answered: 0,
+        sale,
     }
 }

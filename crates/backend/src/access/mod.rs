@@ -131,7 +131,8 @@ impl Limits {
 
 impl Tokens {
     async fn find_token(&self, hash: &str) -> Result<Option<TokenRow>, Error> {
-        self.kitchen_tokens.find(&self.core, hash, self.feed.is_feed_current()).await
+        let found = self.kitchen_tokens.find(&self.core, hash, self.feed.is_feed_current()).await?;
+        Ok(found.filter(|row| !row.is_suspended))
     }
 
     /// Returns the caller that owns the token, or None if the token is unknown. Does not check whether the token has expired.
@@ -193,7 +194,8 @@ impl Tokens {
                 .map(token::hash)
         } else {
             let row = self.core.store().token_by_id(key).await?;
-            row.filter(|row| row.ends_wall().is_none_or(|ends| wall_ms() < ends)).map(|row| row.hash)
+            row.filter(|row| !row.is_suspended && row.ends_wall().is_none_or(|ends| wall_ms() < ends))
+                .map(|row| row.hash)
         };
         Ok(hash.map(|hash| Signer { id: key.to_owned(), hash }))
     }

@@ -54,7 +54,17 @@ impl NewToken {
     pub(crate) fn to_row(&self, secret: &str, entry: &AuditEntry) -> TokenRow {
         let (id, hash, holder) = (self.id.to_string(), token::hash(secret), self.holder.clone());
         let (added_wall, added_by) = (wall_ms(), entry.actor.clone());
-        TokenRow { id, hash, holder, added_wall, added_by, life_ms: self.life_ms, used_hour: None, group: None }
+        TokenRow {
+            id,
+            hash,
+            holder,
+            added_wall,
+            added_by,
+            life_ms: self.life_ms,
+            used_hour: None,
+            group: None,
+            is_suspended: false,
+        }
     }
 }
 
@@ -120,6 +130,14 @@ impl Tokens {
         removed.ok_or_else(|| TokenError::Unknown(id.clone()))
     }
 
+    /// Lets a token work again after a restore.
+    pub async fn keep_token(&self, id: &Id, entry: AuditEntry) -> Result<TokenRow, TokenError> {
+        let (token, wall) = (id.clone(), self.core.now().wall);
+        let kept = self.core.store().write(move |c| Box::pin(keep(c, token, entry, wall))).await?;
+        self.feed.forget_tokens(None);
+        kept.ok_or_else(|| TokenError::Unknown(id.clone()))
+    }
+
     /// Issues a new token for a kitchen and revokes the previous ones.
     pub async fn renew_token(&self, kitchen: &Id, entry: AuditEntry) -> Result<String, TokenError> {
         let secret = token::draw();
@@ -157,6 +175,19 @@ async fn remove(connection: &mut Connection, id: Id, entry: AuditEntry) -> Resul
     store::remove_token(connection, &row.hash).await?;
     store::add_audit(connection, &entry.with_detail(&row.holder)).await?;
     Ok(Some(row))
+}
+
+async fn keep(connection: &mut Connection, id: Id, entry: AuditEntry, wall: u64) -> Result<Option<TokenRow>, Error> {
+    let Some(row) = store::token_in(connection, id.as_str()).await? else { return Ok(None) };
+    if row.is_suspended {
+        store::keep_token(connection, &row.hash).await?;
+        store::add_audit(connection, &entry.with_detail(&row.holder)).await?;
+        // The hold after the restore may have ended before this kitchen could say which orders it has.
+        if row.holder.role == Role::Kitchen {
+            store::hold_starts(connection, store::HOLD_MS, wall).await?;
+        }
+    }
+    Ok(Some(TokenRow { is_suspended: false, ..row }))
 }
 
 async fn replace(connection: &mut Connection, row: TokenRow, entry: AuditEntry) -> Result<(), Error> {

@@ -55,7 +55,7 @@ pub(crate) fn describe_order(row: &OrderRow, backend: &Backend) -> OrderView {
         allergy: describe_allergy(row, backend).map(Known),
         destination: row.amendment.handover.destination.map(|to| to.as_str().to_owned()),
         table: row.amendment.handover.table.clone(),
-        phone: row.amendment.handover.phone.clone(),
+        phone: row.amendment.handover.phone.reveal().to_owned(),
         staff_notes: row.amendment.allergy.staff_notes.iter().filter(|own| **own != row.body.note).cloned().collect(),
         requested_allergens: row.amendment.undelivered.iter().map(ToString::to_string).collect(),
     }

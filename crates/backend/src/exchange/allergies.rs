@@ -36,7 +36,8 @@ impl Intake {
         if is_recalled {
             self.read_order(connection, &held.order).await?;
         }
-        let Some(row) = self.orders.get(&held.order) else { return Ok(()) };
+        // A restored kitchen may still have the guest.
+        let Some(row) = self.orders.get(&held.order).filter(|row| !row.amendment.is_erased) else { return Ok(()) };
         let allergy =
             OrderAllergy::find(self.request.allergies.as_deref().unwrap_or_default(), &held.order, held.assignment);
         let copy = KitchenCopy { kitchen: &self.kitchen, held, allergy, is_recalled };

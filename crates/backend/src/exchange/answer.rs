@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use brigade_protocol::Id;
 use brigade_protocol::exchange::{Assignment, Cancellation, Configuration, ExchangeAnswer, ExchangeRequest, Held};
 use brigade_protocol::guests::{OrderAllergy, OrderHandover};
+use brigade_types::sale::Sale;
 
 use super::Exchange;
 use super::allergies::is_stranded;
@@ -105,7 +106,7 @@ pub(super) fn as_held(row: &OrderRow) -> Held {
     Held { order: row.id.clone(), assignment: row.standing.assignment }
 }
 
-fn assignment(row: &OrderRow, receipt: String, wall: u64, recovered_wall: u64) -> Assignment {
+pub(super) fn assignment(row: &OrderRow, receipt: String, wall: u64, recovered_wall: u64) -> Assignment {
     Assignment {
         order: row.id.clone(),
         assignment: row.standing.assignment,
@@ -121,11 +122,12 @@ fn assignment(row: &OrderRow, receipt: String, wall: u64, recovered_wall: u64) -
         late_ms: wall.checked_sub(row.due_wall()).filter(|ms| *ms > 0),
         receipt,
         is_restored: recovered_wall > 0 && row.amendment.placed_after_recovery != recovered_wall,
+        sale: Sale::new(&row.amendment.prices, row.find_daily_number()),
     }
 }
 
 /// Returns as many instructions as fit in one response, and adds their orders' allergies to the list. The rest are sent in the next response.
-fn limit_size<'a, T: serde::Serialize>(
+pub(super) fn limit_size<'a, T: serde::Serialize>(
     instructions: impl Iterator<Item = (T, &'a OrderRow)>,
     bytes_max: usize,
     allergies: &mut Vec<OrderAllergy>,

@@ -25,6 +25,7 @@ pub(super) fn check(request: &ExchangeRequest) -> Result<(), String> {
         ("outcomes", request.outcomes.len(), EXCHANGE_ITEMS_MAX),
         ("logs", request.logs.len(), EXCHANGE_ITEMS_MAX),
         ("recalled.orders", request.recalled.as_ref().map_or(0, |page| page.orders.len()), RECALLED_MAX),
+        ("counter", request.counter.as_ref().map_or(0, Vec::len), EXCHANGE_ITEMS_MAX),
         ("held", request.held.len(), HELD_MAX),
         ("allergies", request.allergies.as_ref().map_or(0, Vec::len), HELD_MAX),
     ];

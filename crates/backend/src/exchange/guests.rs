@@ -11,7 +11,9 @@ impl Intake {
     pub(crate) async fn take_erasures(&mut self, connection: &mut Connection) -> Result<(), Error> {
         for order in self.request.erased.clone().unwrap_or_default() {
             let row = store::lock_order(connection, &order).await?;
-            let own = row.filter(|row| row.standing.kitchen.as_ref() == Some(&self.kitchen));
+            // An order that was cancelled before its start has no kitchen any more.
+            let has_had_it = store::list_past_kitchens(connection, &order).await?.contains(&self.kitchen);
+            let own = row.filter(|row| row.standing.kitchen.as_ref().map_or(has_had_it, |own| *own == self.kitchen));
             if let Some(mut row) = own.filter(|row| !row.standing.state.is_open() && !row.amendment.is_erased) {
                 let by = (self.kitchen.as_str(), Some(&self.kitchen));
                 store::erase_on_request(connection, &mut row, by, self.wall).await?;

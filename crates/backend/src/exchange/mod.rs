@@ -15,6 +15,7 @@ pub(crate) mod outdated;
 pub(crate) mod poll;
 mod recalling;
 mod reports;
+mod restored;
 mod routine;
 mod ticks;
 
@@ -121,7 +122,10 @@ impl Exchange {
         if absorbed.is_held_back {
             sleep(HOLD_BACK).await;
         }
-        let answer = self.await_instructions(kitchen, request, &mut absorbed, &mut signal, wait_ms).await?;
+        let mut answer = self.await_instructions(kitchen, request, &mut absorbed, &mut signal, wait_ms).await?;
+        if let Some(counter) = request.counter.as_ref().filter(|_| answer.recall.is_none()) {
+            Box::pin(self.add_restored(kitchen, counter, &mut answer)).await?;
+        }
         let is_paced = self.core.options().serverless && Content::of(&answer).is_empty();
         let mut answer = ExchangeAnswer {
             v: EXCHANGE_VERSION,
@@ -130,7 +134,7 @@ impl Exchange {
             acknowledged: absorbed.acknowledged,
             logs_acknowledged: absorbed.logs_acknowledged,
             poll_after_ms: is_paced.then(|| POLL_AFTER_MS.min(self.core.options().wait_ms_max())),
-            guests_keep_days: self.core.options().find_guests_keep_days(),
+            guests_keep_days: self.core.find_guests_keep_days(),
             ..answer
         };
         if let Some(row) = self.kitchens.directory().row(kitchen) {
@@ -145,7 +149,9 @@ impl Exchange {
     pub(crate) fn limit_wait_ms(&self, request: &ExchangeRequest, waiting: Waiting) -> Millis {
         match waiting {
             Waiting::No => 0,
-            Waiting::UpTo(_) if has_records(request) || self.core.options().serverless => 0,
+            Waiting::UpTo(_) if has_records(request) || request.counter.is_some() || self.core.options().serverless => {
+                0
+            }
             Waiting::UpTo(wait_ms) => wait_ms.min(self.core.options().wait_ms_max()),
         }
     }

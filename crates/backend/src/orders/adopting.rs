@@ -153,7 +153,7 @@ async fn insert(
         place,
         ready_at,
         display_number,
-        guest_name,
+        guest_name: guest_name.reveal().to_owned(),
         reference,
         // The allergy and the handover are not part of the account. The same transaction adds them.
         avoid_allergens: Default::default(),
@@ -166,6 +166,7 @@ async fn insert(
     };
     let mut row = OrderRow::new(recalled.order.clone(), body, owner, standing, placed_wall);
     row.amendment.number = recalled.answered;
+    take_sale(&mut row, recalled, false);
     if recalled.answered > 0 {
         // The original is lost. The order must still count as edited, or a restored kitchen would not be sent its content again.
         (row.amendment.placed, row.amendment.placed_details) =
@@ -203,7 +204,11 @@ async fn update(
     if is_edited {
         store::amend_order(connection, &mut row, format!("changes recovered from {kitchen}"), wall).await?;
     }
-    let Some(mut standing) = next else { return Ok(is_edited) };
+    let has_new_sale = take_sale(&mut row, recalled, first_placed_wall.is_some());
+    if has_new_sale {
+        store::save_amendment(connection, &row).await?;
+    }
+    let Some(mut standing) = next else { return Ok(is_edited || has_new_sale) };
     standing.cancel_requested = row.standing.cancel_requested;
     if standing.cancel_requested && standing.state == State::Waiting {
         standing.state = State::Cancelled;
@@ -215,6 +220,17 @@ async fn update(
         store::save_failure(connection, &row.id, None, &row.returned_by).await?;
     }
     store::change_order(connection, &row, &change, wall).await
+}
+
+/// Takes the order's number and its missing prices from the kitchen. An order that was sent again gets all its first prices back. Returns
+/// true if anything has changed.
+fn take_sale(row: &mut OrderRow, recalled: &RecalledOrder, is_resent: bool) -> bool {
+    let (amendment, prices) = (&mut row.amendment, recalled.sale.list_prices(&row.body.items));
+    let before = (amendment.daily_number, amendment.prices.clone());
+    amendment.daily_number = recalled.sale.daily_number.map(|number| (recalled.assignment, number)).or(before.0);
+    amendment.prices.retain(|(kept, _)| !is_resent || !prices.iter().any(|(sold, _)| sold.is_same_dish(kept)));
+    amendment.keep_prices(&row.body.items, prices);
+    (amendment.daily_number, &amendment.prices) != (before.0, &before.1)
 }
 
 fn find_reason(recalled: &RecalledOrder) -> Option<String> {

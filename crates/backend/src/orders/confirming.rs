@@ -68,7 +68,8 @@ pub(super) fn apply_details(row: &mut OrderRow, details: &OrderDetails, wall: u6
         row.body.promise_ms = if details.ready_wall.is_some() { PROMISE_MS } else { since_placed_ms };
     }
     let Ticket { display_number, guest_name, reference } = details.ticket.clone();
-    (row.body.display_number, row.body.guest_name, row.body.reference) = (display_number, guest_name, reference);
+    (row.body.display_number, row.body.guest_name, row.body.reference) =
+        (display_number, guest_name.reveal().to_owned(), reference);
     (row.body.note, row.body.ready_at) = (details.note.clone(), details.ready_wall.map(Timestamp));
     row.amendment.placed_details.get_or_insert(before);
     true

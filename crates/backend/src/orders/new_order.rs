@@ -144,7 +144,7 @@ impl NewOrder {
     pub(crate) fn ticket(&self) -> Ticket {
         Ticket {
             display_number: self.display_number.clone(),
-            guest_name: self.guest_name.clone(),
+            guest_name: self.guest_name.as_str().into(),
             reference: self.reference.clone(),
         }
     }

@@ -64,8 +64,9 @@ impl Message {
     fn describe_new_handover(&self, last: &Self) -> Option<String> {
         last.handover.find_difference(&self.handover).filter(|_| !self.handover.is_empty())?;
         let Handover { destination, table, phone, .. } = &self.handover;
-        let parts =
-            [destination.map_or("", |it| it.as_str()), table, phone].into_iter().filter(|part| !part.is_empty());
+        let parts = [destination.map_or("", |it| it.as_str()), table, phone.reveal()]
+            .into_iter()
+            .filter(|part| !part.is_empty());
         Some(format!("The platform now says: {}", Vec::from_iter(parts).join(" ")))
     }
 
@@ -81,13 +82,13 @@ impl Message {
         let (present, details) = row.find_target();
         let items =
             merge_items(&last.items, &present, &self.items).or_else(|| is_forced.then(|| self.items.clone()))?;
-        let choose = |field: fn(&Ticket) -> &String| {
+        let choose = |field: fn(&Ticket) -> &str| {
             let is_changed = field(&self.details.ticket) != field(&last.details.ticket);
-            field(if is_changed { &self.details.ticket } else { &details.ticket }).clone()
+            field(if is_changed { &self.details.ticket } else { &details.ticket }).to_owned()
         };
         let ticket = Ticket {
             display_number: choose(|ticket| &ticket.display_number),
-            guest_name: choose(|ticket| &ticket.guest_name),
+            guest_name: choose(|ticket| ticket.guest_name.reveal()).into(),
             reference: choose(|ticket| &ticket.reference),
         };
         // An order that was due soon may have been stored as an order for now. A new time that has already passed also means now.

@@ -10,7 +10,8 @@ use brigade_host::backups::{Contents, Plan, Room, Source, Status, parse_time, re
 use brigade_host::clock::wall_ms;
 use brigade_host::files;
 
-use super::machine::{Machine, RecoveryKey, find_keys};
+use super::key::{KeyDirectory, seal_backup};
+use super::machine::Machine;
 use crate::Options;
 use crate::store;
 
@@ -22,7 +23,7 @@ const REQUEST: &str = "backup-request";
 pub struct Inspection {
     pub contents: Contents,
     pub kitchens: u64,
-    /// The machine's keys and settings, which `RecoveryKey::unseal` opens. None if the backup has none.
+    /// The machine's keys and settings, which `Machine::unseal` opens. None if the backup has none.
     pub sealed_machine: Option<String>,
 }
 
@@ -68,7 +69,14 @@ pub(crate) async fn run(options: &Options, status: &watch::Sender<Status>) {
     drop(tokio::task::spawn_blocking(move || remove_unfinished(&own)).await);
     let mut plan = Plan::new(copies, data_dir.clone(), options.backup.every_h, options.backup.keep as usize);
     plan.copy_command.clone_from(&options.backup.copy_command);
-    plan.run(Database { options: options.clone(), data_dir, runtime: Handle::current() }, status).await;
+    let own = options.clone();
+    let seal = std::sync::Arc::new(move |plain: &Path, sealed: &Path| seal_backup(&own, plain, sealed));
+    plan.run(Database { options: options.clone(), data_dir, runtime: Handle::current() }, seal, status).await;
+}
+
+/// Returns the time in the name of a scheduled backup, in seconds since 1970.
+pub(super) fn read_backup_time(path: &Path) -> Option<u64> {
+    parse_time(path.file_name()?.to_str()?.split_once('-')?.1)
 }
 
 struct Database {
@@ -85,8 +93,8 @@ impl Source for Database {
     fn describe_backup(&self, path: &Path) -> io::Result<Contents> {
         let (contents, _) = self.runtime.block_on(store::describe_file(path)).map_err(io::Error::other)?;
         let sealed = self.runtime.block_on(store::read_sealed_machine(path)).map_err(io::Error::other)?;
-        let key = find_keys(&self.options).map(RecoveryKey::open).transpose()?;
-        Ok(add_machine(contents, key.zip(sealed).and_then(|(key, sealed)| key.unseal(&sealed))))
+        let key = KeyDirectory::find(&self.options).map(|dir| dir.read()).transpose()?.flatten();
+        Ok(add_machine(contents, key.zip(sealed).and_then(|(key, sealed)| Machine::unseal(&sealed, &key))))
     }
 
     /// The database has no counter that survives a restore, so the position is the time in seconds.
@@ -95,7 +103,7 @@ impl Source for Database {
     }
 
     fn read_backup_position(&self, path: &Path) -> io::Result<u64> {
-        Ok(path.file_name().and_then(|name| parse_time(name.to_str()?.split_once('-')?.1)).unwrap_or(0))
+        Ok(read_backup_time(path).unwrap_or(0))
     }
 
     fn read_request(&self) -> u64 {

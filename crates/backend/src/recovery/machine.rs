@@ -2,7 +2,7 @@
 //! with a recovery key that the owner keeps elsewhere.
 
 use std::collections::BTreeMap;
-use std::io;
+use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
 use base64::prelude::{BASE64_STANDARD, Engine};
@@ -10,17 +10,13 @@ use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundK
 use serde::{Deserialize, Serialize};
 
 use brigade_host::input::read_text;
-use brigade_host::{files, secret};
 use brigade_net::tls::renewal::Existing;
 use brigade_net::tls::{CA, CA_KEY};
+use brigade_sealing::{RecoveryKey, is_sealed};
 
+use super::key::KeyDirectory;
 use crate::Options;
 use crate::declared::DECLARED;
-
-/// The file beside the CA's key. It stays on the machine, which has the keys that it protects anyway.
-const RECOVERY_KEY: &str = "recovery-key";
-/// Exists until the recovery key has been shown to a person.
-const UNSEEN: &str = "recovery-key-unseen";
 
 #[derive(Serialize, Deserialize)]
 #[non_exhaustive]
@@ -41,82 +37,6 @@ pub fn list_files(options: &Options) -> Vec<(String, PathBuf)> {
     let options = serde_json::json!(options);
     let values = DECLARED.iter().filter(|key| key.is_file).flat_map(|key| key.list_values(&options));
     values.filter_map(|(pointer, path)| Some((pointer, path.as_str()?.into()))).collect()
-}
-
-/// 128 random bits, as eight groups of four hexadecimal digits. Case and separators don't matter, because it is typed from paper.
-pub struct RecoveryKey(String);
-
-impl RecoveryKey {
-    pub fn parse(text: &str) -> Option<Self> {
-        let digits: String = text.to_ascii_lowercase().chars().filter(|c| !c.is_whitespace() && *c != '-').collect();
-        (digits.len() == 32 && digits.chars().all(|c| c.is_ascii_hexdigit())).then_some(Self(digits))
-    }
-
-    /// Returns the key in this directory, and creates one if there is none.
-    pub fn open(dir: &Path) -> io::Result<Self> {
-        if !dir.join(RECOVERY_KEY).exists() {
-            files::replace(&dir.join(UNSEEN), "", files::PRIVATE)?;
-            Self(secret::draw("")[..32].to_owned()).store(dir)?;
-        }
-        let damaged = || {
-            io::Error::other(format!(
-                "{} is damaged: copy the key from the recovery sheet",
-                dir.join(RECOVERY_KEY).display()
-            ))
-        };
-        Self::parse(&read_text(dir.join(RECOVERY_KEY))?).ok_or_else(damaged)
-    }
-
-    /// The file gets the directory's owner, because root may run the command that creates it.
-    pub fn store(&self, dir: &Path) -> io::Result<()> {
-        use std::os::unix::fs::{MetadataExt, chown};
-        files::replace(&dir.join(RECOVERY_KEY), format!("{}\n", self.format()), files::PRIVATE)?;
-        let owner = std::fs::metadata(dir)?;
-        // For any other user than root, the call is needless and may fail.
-        let _ = chown(dir.join(RECOVERY_KEY), Some(owner.uid()), Some(owner.gid()));
-        Ok(())
-    }
-
-    /// Like `open`, for a key that is about to be shown to a person.
-    pub fn reveal(dir: &Path) -> io::Result<String> {
-        let key = Self::open(dir)?;
-        if Self::is_unseen(dir) {
-            std::fs::remove_file(dir.join(UNSEEN))?;
-        }
-        Ok(key.format())
-    }
-
-    pub fn is_unseen(dir: &Path) -> bool {
-        dir.join(UNSEEN).exists() || !dir.join(RECOVERY_KEY).exists()
-    }
-
-    fn format(&self) -> String {
-        (0..self.0.len()).step_by(4).map(|at| &self.0[at..at + 4]).collect::<Vec<_>>().join("-")
-    }
-
-    fn to_cipher(&self) -> LessSafeKey {
-        let hash =
-            ring::digest::digest(&ring::digest::SHA256, format!("brigade backend machine {}", self.0).as_bytes());
-        LessSafeKey::new(UnboundKey::new(&CHACHA20_POLY1305, hash.as_ref()).expect("the hash has the length of a key"))
-    }
-
-    fn seal(&self, mut bytes: Vec<u8>) -> String {
-        let nonce: [u8; NONCE_LEN] = rand::random();
-        let sealed =
-            self.to_cipher().seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::empty(), &mut bytes);
-        sealed.expect("the text is far below the cipher's limit");
-        BASE64_STANDARD.encode([&nonce[..], &bytes].concat())
-    }
-
-    /// Returns None if the text was sealed with another key, or has been changed.
-    pub fn unseal(&self, sealed: &str) -> Option<Machine> {
-        let mut bytes = BASE64_STANDARD.decode(sealed).ok()?;
-        let (nonce, text) = bytes.split_first_chunk_mut::<NONCE_LEN>()?;
-        serde_json::from_slice(
-            self.to_cipher().open_in_place(Nonce::assume_unique_for_key(*nonce), Aad::empty(), text).ok()?,
-        )
-        .ok()
-    }
 }
 
 /// Returns the directory with the key of the backend's own CA.
@@ -141,6 +61,18 @@ impl Machine {
             webhooks_ca: files.get("/webhooks/ca").cloned(),
             files,
         }))
+    }
+
+    /// Returns None if the text was sealed with another key, or has been changed.
+    pub fn unseal(sealed: &str, key: &RecoveryKey) -> Option<Self> {
+        let sealed = BASE64_STANDARD.decode(sealed).ok()?;
+        let mut json = Vec::new();
+        if is_sealed(&sealed[..]).ok()? {
+            key.unseal(&sealed[..]).ok()?.read_to_end(&mut json).ok()?;
+        } else {
+            json = unseal_before_age(sealed, key)?;
+        }
+        serde_json::from_slice(&json).ok()
     }
 
     /// Returns true if the owner has replaced the certificate that `init` has issued.
@@ -169,5 +101,16 @@ impl Machine {
 
 pub(crate) fn seal_machine(options: &Options) -> io::Result<Option<String>> {
     let Some((machine, dir)) = Machine::read(options)?.zip(find_keys(options)) else { return Ok(None) };
-    Ok(Some(RecoveryKey::open(dir)?.seal(serde_json::to_vec(&machine)?)))
+    let mut sealing = KeyDirectory(dir.to_owned()).open()?.seal(Vec::new())?;
+    sealing.write_all(&serde_json::to_vec(&machine)?)?;
+    Ok(Some(BASE64_STANDARD.encode(sealing.finish()?)))
+}
+
+/// Opens the format of releases 0.5.0 and 0.6.0: a nonce, and the text in ChaCha20-Poly1305 under a hash of the key.
+fn unseal_before_age(mut sealed: Vec<u8>, key: &RecoveryKey) -> Option<Vec<u8>> {
+    let secret = format!("brigade backend machine {}", key.reveal().replace('-', ""));
+    let hash = ring::digest::digest(&ring::digest::SHA256, secret.as_bytes());
+    let cipher = LessSafeKey::new(UnboundKey::new(&CHACHA20_POLY1305, hash.as_ref()).ok()?);
+    let (nonce, text) = sealed.split_first_chunk_mut::<NONCE_LEN>()?;
+    Some(cipher.open_in_place(Nonce::assume_unique_for_key(*nonce), Aad::empty(), text).ok()?.to_vec())
 }

@@ -5,6 +5,8 @@
 //! unstarted when its first kitchen claims it.
 
 pub mod backups;
+pub(crate) mod erasures;
+pub mod key;
 pub mod machine;
 
 use crate::core::Core;

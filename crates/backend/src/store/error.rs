@@ -1,5 +1,7 @@
 //! Database errors.
 
+use std::io::ErrorKind;
+
 use sqlx::migrate::MigrateError;
 
 /// Why a database operation failed.
@@ -8,6 +10,12 @@ pub enum Error {
     /// The database can't be opened.
     #[error("the database can't be opened")]
     Open(#[source] sqlx::Error),
+    /// The PostgreSQL server has no TLS, or a certificate that is not trusted for its name.
+    #[error(
+        "the database server can't be verified. It needs TLS with a certificate for the host in the URL, and sslrootcert must name its \
+         CA. See docs/operate/backend.md"
+    )]
+    Unverified(#[source] sqlx::Error),
     /// The backend can't start, because the CA file for webhooks is unusable.
     #[error("the file specified by webhooks.ca can't be used")]
     WebhookAuthority(#[source] brigade_net::tls::Error),
@@ -52,6 +60,8 @@ impl Error {
     }
 
     pub(super) fn open(error: sqlx::Error) -> Self {
-        Self::Open(error)
+        // rustls reports a refused certificate as invalid data.
+        let is_refused = matches!(&error, sqlx::Error::Io(cause) if cause.kind() == ErrorKind::InvalidData);
+        if is_refused || matches!(error, sqlx::Error::Tls(_)) { Self::Unverified(error) } else { Self::Open(error) }
     }
 }

@@ -7,7 +7,7 @@ use super::Error;
 use super::access::tokens::FIRST_RELEASE;
 
 /// Schema migrations, in order. Never edit a migration that has been released.
-const MIGRATIONS: [(&str, &str); 12] = [
+const MIGRATIONS: [(&str, &str); 13] = [
     ("the tables", include_str!("schema.sql")),
     ("access control", include_str!("access.sql")),
     ("changes to orders", include_str!("amendments.sql")),
@@ -20,6 +20,7 @@ const MIGRATIONS: [(&str, &str); 12] = [
     ("late edits and option groups", include_str!("late_edits.sql")),
     ("holds and the days of kitchens", include_str!("clocks.sql")),
     ("orders to finish upgrades", include_str!("upgrades.sql")),
+    ("erasures and suspended tokens", include_str!("guests.sql")),
 ];
 
 /// A statement of migration 2 that must not run, because it would lock out an operator who has no other token.
@@ -33,8 +34,11 @@ pub(super) async fn migrate(connection: &mut AnyConnection) -> Result<(), Error>
         }
         false => ("INTEGER PRIMARY KEY AUTOINCREMENT", include_str!("counting_sqlite.sql"), ""),
     };
-    let translate =
-        |sql: &str| sql.replace("{serial}", serial).replace("{counting}", counting).replace("{numbering}", numbering);
+    let tokens_oid = if super::is_postgres(connection) { "'tokens'::regclass::oid" } else { "0" };
+    let translate = |sql: &str| {
+        let sql = sql.replace("{serial}", serial).replace("{counting}", counting);
+        sql.replace("{numbering}", numbering).replace("{tokens_oid}", tokens_oid)
+    };
     let migrations =
         (1..).zip(MIGRATIONS).map(|(version, (name, sql))| build_migration(version, name, &translate(sql)));
     let mut migrator = Migrator::with_migrations(migrations.collect::<Vec<_>>());

@@ -33,7 +33,7 @@ pub use access::audit::{AuditEntry, AuditFilter, AuditRow};
 pub(crate) use access::deliveries::prune_deliveries;
 pub use access::deliveries::{expire_deliveries, redeliver};
 pub use access::tokens::{Holder, Role, TokenRow, add_token, record_use};
-pub(crate) use access::tokens::{remove_token, remove_tokens, take_token, token_in};
+pub(crate) use access::tokens::{keep_token, remove_token, remove_tokens, take_token, token_in};
 pub use access::webhooks::remove_webhook;
 pub(crate) use changes::{REVOCATION, prune_changes};
 pub use error::Error;
@@ -50,7 +50,7 @@ pub use orders::history::HistoryRow;
 pub use orders::lists::OrderFilter;
 pub use orders::{Change, NewOrder, OrderRow, change_order, insert_order};
 pub(crate) use orders::{amend_order, list_open_orders, lock_order, order_in};
-pub use recovery::backup::{BackupError, back_up, restore, restore_at};
+pub use recovery::backup::{BackupError, back_up, locate_backup_source, restore, restore_at};
 pub(crate) use reports::logs::add_logs;
 pub use reports::logs::{LogFilter, StoredLine};
 
@@ -69,7 +69,9 @@ pub(crate) use menu::configurations::{
 };
 pub(crate) use menu::kitchen_menus::{MenuStamp, put_kitchen_menu};
 pub(crate) use menu::rollouts::{list_unfinished_rollouts, put_rollout, rollout_in};
-pub(crate) use orders::erasures::{Erasures, erase_on_request, save_erasures};
+pub(crate) use orders::erasures::{
+    Erasures, erase_on_request, list_past_kitchens, remember_erasure, remove_traces, save_erasures,
+};
 pub(crate) use orders::history::{knows_assignment, knows_start};
 pub(crate) use orders::import_groups::{GroupRow, put_import_group, remove_import_group};
 pub(crate) use orders::late_edits::{ActiveOrders, list_active_orders, list_edited_ready_orders};
@@ -81,9 +83,10 @@ pub(crate) use orders::{
 };
 pub(crate) use recovery::backup::{locate_database, verify_backup};
 pub(crate) use recovery::backup_contents::{describe_file, read_sealed_machine};
+pub(crate) use recovery::purge::{Erased, count_erasures, list_erased_spans, purge_file};
 pub(crate) use recovery::{
-    BackendState, Hold, SKEW_MS_MAX, begin_recovery, create_receipt_key, end_hold, find_open_recovery, hold_starts,
-    is_last_recovery, raise_version_floor, read_hold, state_in,
+    BackendState, HOLD_MS, Hold, SKEW_MS_MAX, begin_recovery, create_receipt_key, end_hold, find_open_recovery,
+    hold_starts, is_last_recovery, raise_version_floor, read_hold, state_in,
 };
 pub(crate) use reports::kitchen_days::{is_code, put_kitchen_days};
 pub(crate) use reports::tallies::{Tally, add_tally, prune_tallies};
@@ -93,8 +96,9 @@ pub(crate) use retention::{delete_old_logs, delete_old_orders, erase_guests, mer
 pub type Connection = AnyConnection;
 
 /// `synchronous = FULL` ensures that an acknowledged order survives a power cut. WAL mode lets readers proceed without waiting for the
-/// writer.
-const PRAGMAS: &str = "PRAGMA busy_timeout = 10000; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;";
+/// writer. `secure_delete` overwrites an erased guest with zeros.
+const PRAGMAS: &str =
+    "PRAGMA busy_timeout = 10000; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA secure_delete = ON;";
 const SQLITE_READERS: u32 = 4;
 
 /// The database. Clones share its connections.

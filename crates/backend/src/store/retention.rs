@@ -2,6 +2,7 @@
 
 use sqlx::{AnyConnection, AssertSqlSafe};
 
+use super::orders::erasures::{count_erasure, remove_guest, remove_traces};
 use super::orders::late_edits::forget_order;
 use super::orders::order_of;
 use super::reports::log_batches::delete_old_batches;
@@ -17,6 +18,7 @@ pub(crate) async fn delete_old_orders(connection: &mut AnyConnection, before_wal
     for row in &rows {
         forget_order(connection, &text(row, "id")?).await?;
         sqlx::query("DELETE FROM history WHERE order_id = $1").bind(text(row, "id")?).execute(&mut *connection).await?;
+        remove_traces(connection, &text(row, "id")?).await?;
     }
     Ok(rows.len() == ORDERS_MAX)
 }
@@ -26,7 +28,10 @@ pub(crate) async fn erase_guests(connection: &mut AnyConnection, before_wall: u6
     let sql = format!("SELECT * FROM orders WHERE has_guest = 1 AND {}", select_closed());
     let rows = sqlx::query(AssertSqlSafe(sql)).bind(int(before_wall)).fetch_all(&mut *connection).await?;
     for row in &rows {
-        super::orders::erasures::remove_guest(connection, &mut order_of(row)?).await?;
+        remove_guest(connection, &mut order_of(row)?).await?;
+    }
+    if !rows.is_empty() {
+        count_erasure(connection).await?;
     }
     Ok(rows.len() == ORDERS_MAX)
 }

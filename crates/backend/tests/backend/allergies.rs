@@ -113,7 +113,7 @@ both! {
         assert_eq!(site.first.route("o1", &accept(avoid("nuts"))).await, "k1");
         site.first.delete(&site.first.operator, ORDER).await;
         site.first.age_orders(48 * HOUR).await;
-        site.options.guests_keep_days = 1;
+        site.options.guests_keep_days = Some(1);
         let api = site.another().await;
         api.backend.housekeeping.prune().await.unwrap();
         assert!(!format!("{:?}", api.backend.store().order(&id("o1")).await.unwrap().unwrap()).contains("nuts"));

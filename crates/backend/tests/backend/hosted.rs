@@ -26,8 +26,8 @@ async fn tls_server_is_verified_by_authority_and_name() {
     let dir = tempfile::tempdir().unwrap();
     let [ca, ca_key, other, other_key, cert, key] =
         ["ca", "ca-key", "other", "other-key", "cert", "key"].map(|name| dir.path().join(name));
-    Authority::open(&other, &other_key, "another").unwrap();
-    Authority::open(&ca, &ca_key, "database")
+    Authority::open(&other, &other_key, "another", &[]).unwrap();
+    Authority::open(&ca, &ca_key, "database", &[])
         .unwrap()
         .issue("postgres", &["localhost".to_owned()], &cert, &key)
         .unwrap();
@@ -46,7 +46,11 @@ async fn tls_server_is_verified_by_authority_and_name() {
             "{database}"
         );
     }
-    let site = Site::on(url("localhost", "verify-full", &ca), Options::default()).await;
+    // `hostaddr` makes this server count as another machine's.
+    let distant = format!("postgres://postgres@localhost:{}/postgres?hostaddr=127.0.0.1", server.port);
+    let refused = Store::open(&Options { database: distant.clone(), ..Options::default() }).await;
+    assert!(matches!(refused, Err(store::Error::Unverified(_))), "the default mode must not trust an unknown CA");
+    let site = Site::on(format!("{distant}&sslrootcert={}", ca.display()), Options::default()).await;
     site.first.register("k1").await;
     assert_eq!(site.first.place("o1").await.0, 201);
 }

@@ -58,7 +58,7 @@ both! {
         statuses.sort_unstable();
         assert_eq!(statuses, [201, 429, 429]);
         let assigned = free.turn(0).await.assignments.remove(0);
-        assert_eq!((assigned.ready_wall, assigned.promise_ms.div_ceil(DAY), &*assigned.ticket.guest_name), (Some(due_at), 3, "Ann"));
+        assert_eq!((assigned.ready_wall, assigned.promise_ms.div_ceil(DAY), assigned.ticket.guest_name.reveal()), (Some(due_at), 3, "Ann"));
         for (wall, status) in [(due_at - 4 * DAY, 422), (due_at + 28 * DAY, 422), (wall_ms() + 300_000, 429), (due_at + DAY, 201)] {
             assert_eq!(book(&site, "o4", wall).await, status);
         }

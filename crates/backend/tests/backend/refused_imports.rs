@@ -71,6 +71,21 @@ both! {
         assert!(list_kept(api).await.is_empty());
     }
 
+    async fn guest_of_refused_import_is_found_and_stays_erased(site: Site) {
+        let api = &site.first;
+        api.register("k1").await;
+        let mut message = build_order("a", "PZ-1", 1, 0);
+        message["customer"] = json!({ "name": "Zoë Rossi", "phoneNumber": "+49 171 2345678" });
+        let id = send(api, message.clone()).await["order"].clone();
+        for (words, found) in [("zoe", vec![id.clone()]), ("01712345678", vec![id.clone()]), ("ann", Vec::new())] {
+            assert_eq!(column(&api.get(&format!("/v1/refused-imports?search={words}")).await, "id"), found, "{words}");
+        }
+        let path = format!("/v1/refused-imports/{}/erasure", id.as_str().unwrap());
+        assert_eq!(api.call(&api.operator, Method::POST, &path, None).await.0, 200);
+        send(api, message).await;
+        assert!(list_kept(api).await.is_empty());
+    }
+
     async fn signed_webhook_needs_no_token_and_opens_nothing_else(site: Site) {
         std::fs::write(site.path("secret"), format!("\u{feff}{SECRET} \r\n")).unwrap();
         let mapping = json!({ "secret_files": { "shop": site.path("secret") } });

@@ -69,11 +69,23 @@ impl Scene {
                 );
                 wait_for("the feed", async || !server.query(&reads).is_empty()).await;
                 server.restore(&self.site.path("backup"));
+                self.keep_tokens(|name| name != "leaked").await;
             }
             None => drop(store::restore(&self.site.options, &self.site.path("backup")).await.unwrap()),
         }
         wait_for("the escalation", || async { !column(&self.api().get("/v1/escalations").await, "detail").is_empty() })
             .await;
+    }
+
+    /// PostgreSQL's restore leaves no record of which tokens were still valid.
+    async fn keep_tokens(&self, is_wanted: impl Fn(&str) -> bool) {
+        let api = self.api();
+        for token in api.read(&api.root, "/v1/tokens").await.1["items"].as_array().unwrap() {
+            if is_wanted(token["name"].as_str().unwrap()) {
+                let path = format!("/v1/tokens/{}/keep", token["id"].as_str().unwrap());
+                assert_eq!(api.call(&api.root, reqwest::Method::POST, &path, None).await.0, 200);
+            }
+        }
     }
 
     /// Lets both kitchens renew their leases, and answer any recall.
@@ -95,6 +107,20 @@ impl Scene {
 }
 
 scenes! {
+    async fn revoked_token_stays_ended_until_it_is_kept(scene) {
+        let leaked = scene.api().add_client("t1", "leaked").await;
+        scene.back_up().await;
+        scene.api().delete(&scene.api().operator, "/v1/tokens/t1").await;
+        scene.restore().await;
+        scene.check_in().await;
+        let api = scene.api();
+        assert_eq!(api.read(&leaked, "/v1/orders").await.0, 401);
+        assert_eq!(api.read(&api.client, "/v1/orders").await.0, 200);
+        assert_eq!(api.call(&api.operator, reqwest::Method::POST, "/v1/tokens/t1/keep", None).await.0, 403);
+        scene.keep_tokens(|name| name == "leaked").await;
+        assert_eq!(api.read(&leaked, "/v1/orders").await.0, 200);
+    }
+
     async fn lost_ready_order_returns_with_its_allergy(scene) {
         declare(&mut scene.one, &["milk"]).await;
         scene.api().route("o1", &avoid("nuts")).await;
@@ -102,6 +128,37 @@ scenes! {
         scene.restore().await;
         scene.check_in().await;
         assert_eq!(scene.api().get(ORDER).await["allergy"]["avoid"], json!(["nuts"]));
+    }
+
+    async fn restored_kitchen_brings_no_erased_guest_back(scene) {
+        declare(&mut scene.one, &["milk"]).await;
+        scene.api().route("o1", &avoid("nuts")).await;
+        scene.one.turn(0).await;
+        let in_backup = scene.one.kitchen.held.clone();
+        scene.one.finish().await;
+        scene.one.kitchen.held = in_backup.clone();
+        scene.one.kitchen.report_progress(&id("o1"), Progress::Collected);
+        scene.one.turn(0).await;
+        let erased = scene.api().call(&scene.api().operator, reqwest::Method::POST, &format!("{ORDER}/erasure"), None).await;
+        assert_eq!(erased.0, 202);
+        scene.one.kitchen.held = in_backup;
+        scene.one.kitchen.orders.values_mut().for_each(|order| order.details.note = "ring twice".to_owned());
+        scene.one.kitchen.report_items(&id("o1"), None);
+        scene.check_in().await;
+        let order = scene.api().get(ORDER).await.to_string();
+        assert!(!order.contains("nuts") && !order.contains("ring twice"), "{order}");
+    }
+
+    async fn erasure_of_cancelled_order_counts_only_from_its_kitchen(scene) {
+        scene.order_from("k1", "o1").await;
+        scene.one.turn(0).await;
+        scene.api().call(&scene.api().client, reqwest::Method::POST, &format!("{ORDER}/cancellation"), Some(&json!({}))).await;
+        scene.two.kitchen.erased = Some(vec![id("o1")]);
+        scene.two.turn(0).await;
+        assert_eq!(scene.api().get(ORDER).await["guest_name"], "Guest");
+        scene.one.kitchen.erased = Some(vec![id("o1")]);
+        scene.one.turn(0).await;
+        assert_ne!(scene.api().get(ORDER).await["guest_name"], "Guest");
     }
 
     async fn only_order_from_backup_is_assigned_as_restored(scene) {

@@ -30,7 +30,7 @@ both! {
         site.first.backend.housekeeping.prune().await.unwrap();
         assert_eq!(column(&site.first.get("/v1/orders").await, "guest_name"), ["Guest"; 4]);
 
-        (site.options.guests_keep_days, site.options.orders_keep_days) = (10, 30);
+        (site.options.guests_keep_days, site.options.orders_keep_days) = (Some(10), 30);
         let api = site.another().await;
         api.backend.housekeeping.prune().await.unwrap();
         let page = api.get("/v1/orders").await;
@@ -39,6 +39,16 @@ both! {
         assert_eq!(page["items"].as_array().unwrap().iter().map(has_guest).collect::<Vec<_>>(), [true, false, true]);
         assert!(api.backend.store().history(&"oldest".parse().unwrap()).await.unwrap().is_empty());
         assert_eq!(api.get("/v1/statistics").await["orders"], json!({ "cancelled": 2, "in_progress": 1 }));
+    }
+
+    async fn new_database_keeps_guests_for_90_days(site: Site) {
+        let _line = site.first.register("k1").await;
+        for (order, days) in [("old", 2), ("recent", 89)] {
+            place(&site, order).await;
+            site.first.age_orders(days * DAY_MS).await;
+        }
+        site.first.backend.housekeeping.prune().await.unwrap();
+        assert_eq!(column(&site.first.get("/v1/orders").await, "guest_name"), [json!("Guest"), Value::Null]);
     }
 
     async fn export_streams_every_order_of_period_once_and_counts_survive_merging(site: Site) {

@@ -158,6 +158,7 @@ pub(super) fn new_token(secret: &str, role: Role, name: String) -> TokenRow {
         life_ms: None,
         used_hour: None,
         group: None,
+        is_suspended: false,
     }
 }
 

@@ -1,14 +1,14 @@
 //! Three boxes, opened with `brigade init` and `brigade join`.
 
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use reqwest::{Client, RequestBuilder};
 use rustix::process::Signal;
 use serde_json::{Value, json};
 use tokio::process::Child;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use crate::hosts::{HOSTS, Hosts};
 use crate::process;
@@ -131,12 +131,13 @@ async fn send(request: RequestBuilder) -> Result<Value> {
 }
 
 pub(crate) async fn wait_for<T>(what: &str, probe: impl AsyncFn() -> Option<T>) -> Result<T> {
-    let began = Instant::now();
-    loop {
-        if let Some(found) = probe().await {
-            return Ok(found);
+    let poll = async {
+        loop {
+            if let Some(found) = probe().await {
+                return found;
+            }
+            sleep(Duration::from_millis(20)).await;
         }
-        ensure!(began.elapsed() < PATIENCE, "gave up waiting for {what}");
-        sleep(Duration::from_millis(20)).await;
-    }
+    };
+    timeout(PATIENCE, poll).await.with_context(|| format!("gave up waiting for {what}"))
 }

@@ -31,6 +31,14 @@ struct Case {
     goal_ms: u64,
 }
 
+impl Case {
+    fn applies_to(self, tuning: Tuning) -> bool {
+        // With a timeout of 50 ms, each election ends before its votes are synced, so a restarted member never serves.
+        let is_too_hasty = tuning == Tuning::Hasty && self.sync_delays_ms[1] >= 200;
+        self.fault != Fault::NoBrokers && !is_too_hasty
+    }
+}
+
 const CASES: [Case; 9] = [
     Case { name: "killed", fault: Fault::Kill, sync_delays_ms: [0, 0], goal_ms: 500 },
     Case { name: "frozen", fault: Fault::Freeze, sync_delays_ms: [0, 0], goal_ms: 500 },
@@ -76,7 +84,7 @@ pub(super) async fn measure(trials: u32, rows: &[u8]) -> Result<Figures> {
 }
 
 async fn compare(case: Case, count: u32) -> Result<Comparison> {
-    let tunings = Tuning::ALL.into_iter().filter(|_| case.fault != Fault::NoBrokers);
+    let tunings = Tuning::ALL.into_iter().filter(|tuning| case.applies_to(*tuning));
     let (brigade, etcd) = tokio::try_join!(
         async { run_trials(ProbedKitchen::open(prepare_hosts(case).await?).await?, case, count).await },
         try_join_all(tunings.map(|tuning| measure_etcd(case, count, tuning))),

@@ -23,6 +23,7 @@ fn describe_token(row: TokenRow) -> TokenView {
     TokenView {
         ends_at: row.ends_wall().map(rfc3339),
         ended: row.ends_wall().is_some_and(|ends| ends <= wall_ms()),
+        suspended: row.is_suspended,
         id: row.id,
         group: row.group.map(String::from),
         name: row.holder.name,
@@ -97,4 +98,26 @@ pub(crate) async fn revoke(
     Id(id): Id<protocol::Id>,
 ) -> Result<JsonBody<TokenView>, Problem> {
     Ok(JsonBody(describe_token(backend.tokens.revoke_token(&id, entry).await?)))
+}
+
+/// `POST /v1/tokens/{id}/keep`: lets a token work again after a restore.
+///
+/// A restore suspends the tokens that may have been revoked since the backup. Only `operator_token` can keep one.
+#[utoipa::path(
+    post,
+    path = "/v1/tokens/{id}/keep",
+    operation_id = "keep_token",
+    tag = "access",
+    params(("id" = protocol::Id, Path, description = "Token ID.")),
+    responses((status = 200, body = TokenView)),
+    extensions(("x-problems" = json!([Kind::UnknownToken]))),
+)]
+pub(crate) async fn keep(
+    State(backend): State<Backend>,
+    Operator(operator): Operator,
+    Extension(entry): Extension<AuditEntry>,
+    Id(id): Id<protocol::Id>,
+) -> Result<JsonBody<TokenView>, Problem> {
+    require_root(&operator)?;
+    Ok(JsonBody(describe_token(backend.tokens.keep_token(&id, entry).await?)))
 }

@@ -43,7 +43,9 @@ pub(crate) async fn erase(
     add_word(said, &mut entry)?;
     find(&backend, &operator, &id).await?;
     let now = backend.core.now();
-    let row = backend.store().write(move |c| Box::pin(erase_in(c, id, entry, now.wall))).await?;
+    // After the retention, a request still ends the backups that have the guest.
+    let was_requested = backend.store().is_erased(&id).await?;
+    let row = backend.store().write(move |c| Box::pin(erase_in(c, (id, was_requested), entry, now.wall))).await?;
     if !row.amendment.is_erased {
         let state = row.standing.state.as_str();
         let detail = format!(
@@ -60,16 +62,18 @@ pub(crate) async fn erase(
 
 async fn erase_in(
     connection: &mut Connection,
-    id: protocol::Id,
+    (id, was_requested): (protocol::Id, bool),
     entry: AuditEntry,
     wall: u64,
 ) -> Result<OrderRow, Error> {
     let mut row = store::lock_order(connection, &id).await?.ok_or(Error::Contention)?;
     // Some kitchens never record a hand-out.
     let is_waiting = row.standing.state == OrderState::Ready && wall < row.changed_wall + DAY_MS;
-    if !(row.amendment.is_erased || row.standing.state.is_open() || is_waiting) {
+    let needs_guest = row.standing.state.is_open() || (is_waiting && !row.amendment.is_erased);
+    let is_repeated = was_requested && row.amendment.is_erased;
+    if !needs_guest && !is_repeated {
         store::erase_on_request(connection, &mut row, (&entry.actor, None), wall).await?;
-        store::add_audit(connection, &entry).await?;
+        store::add_audit(connection, &AuditEntry { reason: String::new(), ..entry }).await?;
     }
     Ok(row)
 }

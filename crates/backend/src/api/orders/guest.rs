@@ -12,7 +12,7 @@ use brigade_protocol as protocol;
 use brigade_protocol::exchange::Step;
 use brigade_protocol::ids::OptionId;
 use brigade_protocol::offer::OptionOffer;
-use brigade_web::guest::{GuestLink, GuestQuery, GuestView, LinkQuery, Stage, Subject};
+use brigade_web::guest::{GuestLink, GuestQuery, GuestView, LinkQuery, Stage, Subject, has_link_ended};
 use brigade_web::ticket::GuestTicket;
 
 use super::{find, unknown};
@@ -30,7 +30,7 @@ static READS: Semaphore = Semaphore::const_new(2);
 
 /// `GET /v1/orders/{id}/guest-link`: returns a link that the guest can use to track this order.
 ///
-/// The link grants no other access. It works for as long as your token is valid.
+/// The link grants no other access. It works while your token is valid, and until a day after the hand-out.
 #[utoipa::path(
     get,
     path = "/v1/orders/{id}/guest-link",
@@ -74,7 +74,9 @@ pub(crate) async fn show(
     let _permit = READS.acquire().await.expect("the semaphore is never closed");
     let signer = backend.tokens.find_signer(query.signer_id()).await?.ok_or_else(|| unknown(&id))?;
     let row = backend.store().order(&id).await?.filter(|row| signer.has_signed(subject(row), &query));
-    let row = row.ok_or_else(|| unknown(&id))?;
+    let has_ended =
+        |row: &OrderRow| !row.standing.state.is_open() && has_link_ended(row.changed_wall, backend.core.now().wall);
+    let row = row.filter(|row| !has_ended(row)).ok_or_else(|| unknown(&id))?;
     backend.routing.load_details().await;
     Ok(([(header::CACHE_CONTROL, "no-store")], Json(view(&backend, &row))))
 }

@@ -116,7 +116,7 @@ async fn search_orders(
 }
 
 fn is_match(search: &Search, row: &OrderRow) -> bool {
-    search.matches(row.id.as_str(), row.find_daily_number(), &row.body.ticket(), &row.amendment.handover.phone)
+    search.matches(row.id.as_str(), row.find_daily_number(), &row.body.ticket(), row.amendment.handover.phone.reveal())
 }
 
 /// `GET /v1/exports/orders`: streams all matching orders, newest first, with one JSON object per line.

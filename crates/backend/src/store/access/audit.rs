@@ -128,8 +128,15 @@ pub(crate) async fn add_audit(connection: &mut AnyConnection, entry: &AuditEntry
     let sql = "INSERT INTO audit (wall, role, name, actor, action, object, detail, reason, refusal) \
                VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)";
     let AuditEntry { name, actor, role, action, object, detail, reason, refusal } = entry;
+    // A late request must not store an erased guest again.
+    let order = object.strip_prefix("orders/").filter(|_| !reason.is_empty());
+    let erasure = order.map(|order| sqlx::query("SELECT wall FROM erasures WHERE order_id = $1").bind(order));
+    let reason = match erasure {
+        Some(erasure) => erasure.fetch_optional(&mut *connection).await?.map_or(reason.as_str(), |_| ""),
+        None => reason,
+    };
     let mut query = sqlx::query(sql).bind(int(wall_ms())).bind(role.map_or("", Role::as_str));
-    for text in [name, actor, action, object, detail, reason, refusal] {
+    for text in [name.as_str(), actor, action, object, detail, reason, refusal] {
         query = query.bind(make_printable(text, TEXT_MAX));
     }
     query.execute(connection).await?;

@@ -6,7 +6,7 @@ use sqlx::any::AnyRow;
 use brigade_host::clock::wall_ms;
 
 use crate::store::changes::{REVOCATION, add_change};
-use crate::store::{Error, Store, int, number, text};
+use crate::store::{Error, Store, flag, int, number, text};
 
 pub use brigade_api::backend::token::Role;
 
@@ -59,6 +59,8 @@ pub struct TokenRow {
     pub used_hour: Option<u64>,
     /// The group of kitchens to which an operator's token is limited.
     pub group: Option<brigade_protocol::Id>,
+    /// True for a token from a backup, which may have been revoked since. It grants nothing until it is kept.
+    pub is_suspended: bool,
 }
 
 impl TokenRow {
@@ -85,13 +87,15 @@ fn token_of(row: &AnyRow) -> Result<TokenRow, Error> {
         life_ms: Some(number(row, "life_ms")?).filter(|ms| *ms > 0),
         used_hour: Some(number(row, "used_hour")?).filter(|hour| *hour > 0),
         group: crate::store::maybe_id(&text(row, "group_name")?)?,
+        is_suspended: flag(row, "suspended")?,
     })
 }
 
 impl Store {
     /// Returns the token with this hash, even if it has expired.
     pub async fn token(&self, hash: &str) -> Result<Option<TokenRow>, Error> {
-        let row = sqlx::query("SELECT * FROM tokens WHERE hash = $1").bind(hash).fetch_optional(&self.read).await?;
+        let row =
+            sqlx::query("SELECT * FROM token_states WHERE hash = $1").bind(hash).fetch_optional(&self.read).await?;
         row.as_ref().map(token_of).transpose()
     }
 
@@ -101,24 +105,53 @@ impl Store {
 
     /// Returns all tokens, oldest first.
     pub async fn tokens(&self) -> Result<Vec<TokenRow>, Error> {
-        let rows = sqlx::query("SELECT * FROM tokens ORDER BY created_wall, id").fetch_all(&self.read).await?;
+        let rows = sqlx::query("SELECT * FROM token_states ORDER BY created_wall, id").fetch_all(&self.read).await?;
         rows.iter().map(token_of).collect()
     }
 }
 
 /// Reads the token with this ID within a transaction.
 pub(crate) async fn token_in(connection: &mut AnyConnection, id: &str) -> Result<Option<TokenRow>, Error> {
-    let sql = "SELECT * FROM tokens WHERE id = $1 OR (id = '' AND substr(hash, 1, 16) = $1)";
+    let sql = "SELECT * FROM token_states WHERE id = $1 OR (id = '' AND substr(hash, 1, 16) = $1)";
     sqlx::query(sql).bind(id).fetch_optional(connection).await?.as_ref().map(token_of).transpose()
 }
 
 /// Stores a token. Returns false if its ID or hash already exists.
 pub async fn add_token(connection: &mut AnyConnection, new: &TokenRow) -> Result<bool, Error> {
+    list_restored_tokens(connection).await?;
     let sql = "INSERT INTO tokens (id, hash, role, name, created_wall, added_by, life_ms, group_name) \
                VALUES ($1, $2, $3, $4, $5, $6, $7, $8) ON CONFLICT DO NOTHING";
     let query = sqlx::query(sql).bind(&new.id).bind(&new.hash).bind(new.holder.role.as_str()).bind(&new.holder.name);
     let query = query.bind(int(new.added_wall)).bind(&new.added_by).bind(int(new.life_ms.unwrap_or(0)));
-    Ok(query.bind(crate::store::orders::word(&new.group)).execute(connection).await?.rows_affected() == 1)
+    let is_added =
+        query.bind(crate::store::orders::word(&new.group)).execute(&mut *connection).await?.rows_affected() == 1;
+    if is_added {
+        // A kitchen's token from a file may be the same as one that was suspended and then replaced.
+        sqlx::query("DELETE FROM suspended_tokens WHERE hash = $1").bind(&new.hash).execute(connection).await?;
+    }
+    Ok(is_added)
+}
+
+/// Lists the tokens that `pg_restore` has brought, so that each can be kept by itself, and a new one is not taken for one of them.
+async fn list_restored_tokens(connection: &mut AnyConnection) -> Result<(), Error> {
+    let sql = "UPDATE tokens_origin SET table_oid = (SELECT table_oid FROM tokens_table) WHERE table_oid <> (SELECT table_oid FROM tokens_table)";
+    if sqlx::query(sql).execute(&mut *connection).await?.rows_affected() > 0 {
+        suspend_tokens(connection).await?;
+    }
+    Ok(())
+}
+
+pub(crate) async fn suspend_tokens(connection: &mut AnyConnection) -> Result<(), Error> {
+    let sql =
+        "INSERT INTO suspended_tokens SELECT hash FROM tokens WHERE hash NOT IN (SELECT hash FROM suspended_tokens)";
+    Ok(sqlx::query(sql).execute(connection).await.map(drop)?)
+}
+
+/// Ends a token's suspension.
+pub(crate) async fn keep_token(connection: &mut AnyConnection, hash: &str) -> Result<(), Error> {
+    list_restored_tokens(connection).await?;
+    sqlx::query("DELETE FROM suspended_tokens WHERE hash = $1").bind(hash).execute(&mut *connection).await?;
+    add_change(connection, REVOCATION, "", wall_ms()).await
 }
 
 pub async fn record_use(connection: &mut AnyConnection, hash: &str, hour: u64) -> Result<(), Error> {

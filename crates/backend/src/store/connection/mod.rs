@@ -3,4 +3,5 @@
 pub(crate) mod backlog;
 pub(crate) mod pool;
 pub(crate) mod postgres;
+mod tls;
 pub(crate) mod writer;

@@ -8,6 +8,7 @@ use sqlx::{AnyConnection, AssertSqlSafe, Connection, Executor};
 
 use super::backlog::Backlog;
 use super::pool::{Pool, spares_connection};
+use super::tls::require_verification;
 use crate::Options;
 use crate::store::{Error, migrations};
 
@@ -38,7 +39,8 @@ impl Postgres {
              set_config('default_transaction_isolation', 'read committed', false) FROM pg_settings WHERE {IS_DIRECT}"
         );
         let timeout = Duration::from_millis(options.database_timeout_ms);
-        let pool = Pool::new(&options.database, setup, options.connections, timeout, backlog);
+        let url = require_verification(&options.database).map_err(Error::open)?;
+        let pool = Pool::new(&url, setup, options.connections, timeout, backlog);
         let mut lease = pool.lease().await.map_err(Error::open)?;
         migrate(&mut lease.connection, options.database_timeout_ms).await?;
         let probe = AssertSqlSafe(format!("SELECT 1 AS one FROM pg_settings WHERE {IS_DIRECT}"));

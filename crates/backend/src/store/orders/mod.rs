@@ -144,6 +144,21 @@ impl Store {
         self.read_with(order, |c, order| Box::pin(order_in(c, order))).await
     }
 
+    /// Returns a kitchen's latest orders that have changed after the given time, the READY ones first. Each comes with a time before its
+    /// first pizza.
+    pub(crate) async fn list_recent_orders(
+        &self,
+        kitchen: &Id,
+        after_wall: u64,
+    ) -> Result<Vec<(OrderRow, u64)>, Error> {
+        let sql = "SELECT o.*, COALESCE((SELECT MIN(wall) FROM history WHERE order_id = o.id AND state = 'STARTING'), placed_wall) \
+                   AS started_wall FROM orders o WHERE kitchen = $1 AND changed_wall > $2 \
+                   ORDER BY CASE WHEN state = 'READY' THEN 0 ELSE 1 END, changed_wall DESC, id LIMIT 2000";
+        let query = sqlx::query(sql).bind(kitchen.to_string()).bind(int(after_wall));
+        let rows = self.read_with(&(), |c, ()| Box::pin(async move { Ok(query.fetch_all(c).await?) })).await?;
+        rows.iter().map(|row| Ok((order_of(row)?, number(row, "started_wall")?))).collect()
+    }
+
     /// Returns the open orders of a kitchen, oldest first.
     pub(crate) async fn orders_of(&self, kitchen: &Id) -> Result<Vec<OrderRow>, Error> {
         self.read_with(kitchen, |c, kitchen| Box::pin(list_open_orders(c, kitchen))).await
@@ -245,6 +260,10 @@ pub(crate) async fn amend_order(
     what: String,
     wall: u64,
 ) -> Result<(), Error> {
+    // No report of a restored kitchen may bring an erased guest back.
+    if row.amendment.is_erased {
+        crate::store::orders::erasures::blank_guest(row)?;
+    }
     let sql = "UPDATE orders SET body = $1, pizzas = $2, amendment = $3 WHERE id = $4";
     let query = sqlx::query(sql).bind(to_json(&row.body)).bind(int(row.body.items.len() as u64));
     query.bind(to_json(&row.amendment)).bind(row.id.as_str()).execute(&mut *connection).await?;

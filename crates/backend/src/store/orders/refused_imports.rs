@@ -52,6 +52,27 @@ impl Store {
         sqlx::query(sql).bind(int(LISTED_MAX)).fetch_all(&self.read).await?.iter().map(import_of).collect()
     }
 
+    /// Like `list_refused_imports`, for those that pass a test of the whole import.
+    pub(crate) async fn search_refused_imports(
+        &self,
+        matches: impl Fn(&RefusedImport) -> bool,
+    ) -> Result<Vec<RefusedImport>, Error> {
+        let mut found = Vec::new();
+        let mut after = Some(String::new());
+        while let Some(last) = after.take().filter(|_| (found.len() as u64) < LISTED_MAX) {
+            let page = sqlx::query("SELECT * FROM refused_imports WHERE id > $1 ORDER BY id LIMIT 100").bind(last);
+            for row in page.fetch_all(&self.read).await? {
+                let import = import_of(&row)?;
+                after = Some(import.id.to_string());
+                if matches(&import) {
+                    found.push(RefusedImport { payload: serde_json::Value::Null, ..import });
+                }
+            }
+        }
+        found.sort_by_key(|import| std::cmp::Reverse(import.wall));
+        Ok(found)
+    }
+
     pub(crate) async fn find_refused_import(&self, id: &Id) -> Result<Option<RefusedImport>, Error> {
         let query = sqlx::query("SELECT * FROM refused_imports WHERE id = $1").bind(id.as_str());
         query.fetch_optional(&self.read).await?.as_ref().map(import_of).transpose()

@@ -10,7 +10,9 @@ use brigade_host::clock::wall_ms;
 
 use super::backup_contents::{DROP_MACHINE, add_sealed_machine};
 use super::file::{copy_database, find_path};
+use super::purge::repeat_erasures;
 use crate::Options;
+use crate::store::access::tokens::suspend_tokens;
 use crate::store::{Error, PRAGMAS, begin_recovery, migrations, text};
 
 /// Why a backup or a restore failed.
@@ -35,7 +37,7 @@ pub enum BackupError {
 /// Writes a consistent copy of the database to `file`, and replaces any file that is there. The copy includes the machine's keys and
 /// settings, if the backend has a recovery key.
 pub async fn back_up(options: &Options, file: &Path) -> Result<(), BackupError> {
-    let database = locate(options, file)?;
+    let database = locate_backup_source(options, file)?;
     if !database.exists() {
         return Err(BackupError::Missing(database));
     }
@@ -53,7 +55,7 @@ pub async fn back_up(options: &Options, file: &Path) -> Result<(), BackupError> 
 }
 
 pub(crate) fn locate_database(options: &Options) -> Result<PathBuf, BackupError> {
-    locate(options, Path::new(""))
+    locate_backup_source(options, Path::new(""))
 }
 
 /// Checks every page of a backup, without changing it.
@@ -78,12 +80,12 @@ pub async fn restore(options: &Options, file: &Path) -> Result<Option<PathBuf>, 
 
 /// Like `restore`, but with the time in milliseconds since 1970, for a backend that runs on a simulated clock.
 pub async fn restore_at(options: &Options, file: &Path, wall: u64) -> Result<Option<PathBuf>, BackupError> {
-    let database = locate(options, file)?;
+    let database = locate_backup_source(options, file)?;
     if !file.is_file() {
         return Err(BackupError::Missing(file.to_owned()));
     }
     let staged = database.with_added_extension("restoring");
-    let restored = match stage(file, &staged).await {
+    let restored = match stage(file, &staged, &database).await {
         Ok(()) => install(&staged, &database, wall).await,
         Err(why) => Err(BackupError::Unusable { path: file.to_owned(), why: why.explain() }),
     };
@@ -92,7 +94,8 @@ pub async fn restore_at(options: &Options, file: &Path, wall: u64) -> Result<Opt
     restored
 }
 
-fn locate(options: &Options, other: &Path) -> Result<PathBuf, BackupError> {
+/// Returns the path of the SQLite database. Fails if that is `other`.
+pub fn locate_backup_source(options: &Options, other: &Path) -> Result<PathBuf, BackupError> {
     if options.is_postgres() {
         return Err(BackupError::Postgres);
     }
@@ -114,11 +117,13 @@ fn writing(path: &Path) -> impl Fn(sqlx::Error) -> BackupError {
     |source| BackupError::Write { path: path.to_owned(), source }
 }
 
-/// Copies a backup, checks the copy, and brings its schema up to date.
-async fn stage(file: &Path, staged: &Path) -> Result<(), Error> {
+/// Copies a backup, checks the copy, and brings its schema, its erasures and its tokens up to date.
+async fn stage(file: &Path, staged: &Path, database: &Path) -> Result<(), Error> {
     copy_database(&to_url(file, "ro"), staged).await?;
     let mut connection = open_sound(staged).await?;
     connection.execute(DROP_MACHINE).await?;
+    repeat_erasures(&mut connection, database).await?;
+    suspend_tokens(&mut connection).await?;
     Ok(connection.close().await?)
 }
 
@@ -174,6 +179,13 @@ async fn replace_rows(connection: &mut AnyConnection, wall: u64) -> Result<(), E
         // A backup from before the first receipt has no key.
         let keep_key = "UPDATE backup.backend_state SET receipt_key = (SELECT receipt_key FROM main.backend_state) WHERE receipt_key = ''";
         transaction.execute(keep_key).await?;
+        // A token that the database still accepts has not been revoked.
+        let keep_tokens = "DELETE FROM backup.suspended_tokens WHERE hash IN (SELECT hash FROM main.token_states WHERE suspended = 0)";
+        transaction.execute(keep_tokens).await?;
+        // The pages of the replaced rows may have copies of erased guests.
+        transaction
+            .execute("UPDATE backup.retention SET purged = 0, erased = erased + (SELECT erased FROM main.retention)")
+            .await?;
         // The counts come last, because triggers change them while orders are copied.
         let tables = "SELECT name FROM main.sqlite_master WHERE type = 'table' AND name NOT IN ('sqlite_sequence', '_sqlx_migrations') \
                       ORDER BY name = 'order_counts'";

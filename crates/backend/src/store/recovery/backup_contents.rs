@@ -25,8 +25,13 @@ const PARTS: &str = "SELECT
 pub(crate) async fn describe_file(file: &Path) -> Result<(Contents, u64), Error> {
     let mut connection = connect(file).await?;
     let row = connection.fetch_one(PARTS).await?;
+    // A backup of an earlier schema lacks the table.
+    let erasures = connection.fetch_one("SELECT COUNT(*) AS requests FROM erasures").await.ok();
     connection.close().await?;
-    let contents = Contents::new(number(&row, "orders")?).with_part("access", &text(&row, "access")?);
+    let erasures = erasures.map_or(Ok(0), |row| number(&row, "requests"))?.to_string();
+    let contents = Contents::new(number(&row, "orders")?)
+        .with_part("access", &text(&row, "access")?)
+        .with_part("erasures", &erasures);
     Ok((contents.with_part("menu", &text(&row, "menu")?), number(&row, "kitchens")?))
 }
 

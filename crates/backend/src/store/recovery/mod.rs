@@ -3,6 +3,7 @@
 pub(crate) mod backup;
 pub(crate) mod backup_contents;
 pub(crate) mod file;
+pub(crate) mod purge;
 
 use sqlx::{AnyConnection, AssertSqlSafe};
 
@@ -12,7 +13,7 @@ use super::changes::{Anchor, RECOVERY, add_change};
 use super::{AuditEntry, Error, Store, add_audit, add_own_escalation, flag, int, is_postgres, number, text};
 
 /// Longest time for which starts are held after a loss, in milliseconds.
-const HOLD_MS: u64 = 20_000;
+pub(crate) const HOLD_MS: u64 = 20_000;
 /// A time that is further in the future was written with a wrong clock.
 pub(crate) const SKEW_MS_MAX: u64 = 600_000;
 /// Selects the kitchens that have yet to report their orders since the last hold began. `s` is `backend_state`.
@@ -25,11 +26,19 @@ pub(crate) struct BackendState {
     pub receipt_key: String,
     /// Time of the last recovery, or 0. It is also that recovery's ID.
     pub recovered_wall: u64,
+    /// The retention while `guests_keep_days` is not set.
+    pub default_keep_days: u64,
 }
 
 pub(crate) async fn state_in(connection: &mut AnyConnection) -> Result<BackendState, Error> {
-    let row = sqlx::query("SELECT receipt_key, recovered_wall FROM backend_state").fetch_one(connection).await?;
-    Ok(BackendState { receipt_key: text(&row, "receipt_key")?, recovered_wall: number(&row, "recovered_wall")? })
+    let row = sqlx::query("SELECT receipt_key, recovered_wall, default_days FROM backend_state, retention")
+        .fetch_one(connection)
+        .await?;
+    Ok(BackendState {
+        receipt_key: text(&row, "receipt_key")?,
+        recovered_wall: number(&row, "recovered_wall")?,
+        default_keep_days: number(&row, "default_days")?,
+    })
 }
 
 impl Store {
