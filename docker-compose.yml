@@ -45,7 +45,7 @@ x-controller: &controller
   stop_grace_period: 30s
   mem_limit: 1g
   cpus: 2.0
-  # Eight times the default CPU share: if a leader gets no CPU time for 150 ms, the other replicas consider it dead.
+  # Eight times the default CPU share: the other nodes replace a leader that is kept waiting.
   cpu_shares: 8192
   healthcheck:
     test: [CMD, brigade, health, "https://localhost:7400", --ca, /run/brigade/certs/ca.pem]
@@ -58,6 +58,8 @@ x-controller-environment: &controller-environment
   BRIGADE_KITCHEN: ${KITCHEN:-main-street}
   BRIGADE_MENU__SPEED: ${KITCHEN_SPEED:-1}
   BRIGADE_LOG__FORMAT: ${LOG_FORMAT:-json}
+  # Checking or rehearsing a backup needs more room than /tmp has.
+  TMPDIR: /var/backups/brigade
 
 x-mosquitto: &mosquitto
   <<: *hardened

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use reqwest::Method;
 use serde_json::{Value, json};
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 use brigade_api::kitchen::upkeep::{BackupRequestView, BackupsView, NodeUpkeepView};
 use brigade_controller::config::StoredConfig;
@@ -16,9 +16,12 @@ use brigade_ctl::{Failure, Out, Session, parse, text};
 use brigade_host::exit::format_error;
 use brigade_kitchen::enrolment::NodeSettings;
 use brigade_replica::backup;
+use brigade_sealing::RecoveryKey;
 
+use crate::backup::{KITCHEN_PATIENCE, explain};
 use crate::init::rehearse_restore;
 use crate::scratch::create_scratch;
+use crate::sealed::KeyArgs;
 
 const PATH: &str = "/v1/cluster/backups";
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -71,8 +74,12 @@ fn judge_node(node: &NodeUpkeepView, request: u64) -> Result<String, String> {
     }
 }
 
-/// Runs `init --restore` in a scratch directory, and reads its result back. No replica is started, so nothing reaches the kitchen or a device.
-pub(super) fn rehearse(session: &Session, file: &Path, out: Out<'_>) -> Result<(), Failure> {
+/// Runs `init --restore` in a scratch directory, and reads its result back. No replica is started, so nothing reaches a device.
+///
+/// The key is never taken from the kitchen, because a restore after a fire has only the recovery sheet.
+pub(super) async fn rehearse(session: &Session, given: &Path, key: &KeyArgs, out: Out<'_>) -> Result<(), Failure> {
+    let opened = key.open_kitchen(given, None).map_err(explain)?;
+    let file = &*opened.path;
     let name = backup::verify_checksums(file)?;
     let scratch = create_scratch(file).map_err(|why| Failure::Node(why.to_string()))?;
     let copy = backup::verify(file)?;
@@ -81,7 +88,7 @@ pub(super) fn rehearse(session: &Session, file: &Path, out: Out<'_>) -> Result<(
     let stored = StoredConfig::read(&kitchen).map_err(|why| Failure::Node(why.to_string()))?;
     let settings = list_inherited(&kitchen, NodeSettings::new()).into_iter().chain(stored.list_settings()).collect();
     let said = json!({
-        "file": file, "kitchen": name, "wall": copy.wall, "index": copy.index,
+        "file": given, "kitchen": name, "wall": copy.wall, "index": copy.index,
         "dishes": kitchen.recipes().map(|recipe| recipe.id.as_str()).collect::<Vec<_>>(),
         "devices": kitchen.devices().count(), "open_orders": kitchen.orders().count(), "archived_orders": copy.archived_orders,
         "food_safety_records": copy.food_safety_records, "tokens": kitchen.tokens().count(),
@@ -90,6 +97,20 @@ pub(super) fn rehearse(session: &Session, file: &Path, out: Out<'_>) -> Result<(
         "settings": select_inherited(settings, kitchen.rules()).into_keys().collect::<Vec<_>>(),
     });
     session.print(out, &said, show_rehearsal)?;
+    let told = async |key: &RecoveryKey| {
+        let telling =
+            session.client.send(Method::POST, "/v1/cluster/recovery-key/rehearsal", json!({ "key": key.reveal() }));
+        timeout(KITCHEN_PATIENCE, telling).await.is_ok_and(|answer| answer.is_ok())
+    };
+    match &opened.key {
+        Some(key) if told(key).await => {}
+        Some(_) => eprintln!(
+            "brigade ctl: the key is right. To end the warning of `brigade doctor`, rehearse once where a root token reaches the kitchen"
+        ),
+        None => eprintln!(
+            "brigade ctl: this file is not sealed, so the recovery key was not tried. Rehearse with a copy, or with a file from `brigade ctl backup`"
+        ),
+    }
     match kitchen.recipes().next() {
         Some(_) => Ok(()),
         None => {

@@ -34,7 +34,9 @@ use super::machine::{Host, check_same_address};
 use super::node_files::{PortArgs, Ports, compose_configuration, write_configuration, write_keys};
 use super::progress::{Progress, describe_occupied};
 use super::{Domains, Placement};
+use crate::backup::{ERASURES_NOTE, restore_node, warn_of_tokens};
 use crate::doctor::namesakes::warn_of_namesakes;
+use crate::sealed::KeyArgs;
 use crate::serve_node;
 
 /// Lifetime of the first join command and sign-in link: long enough to unpack two more machines.
@@ -55,6 +57,8 @@ pub struct Args {
     /// Start with the state in this backup, and with new keys
     #[arg(long, value_name = "FILE", conflicts_with = "sample_menu")]
     restore: Option<PathBuf>,
+    #[command(flatten)]
+    key: KeyArgs,
     #[command(flatten)]
     consent: Consent,
     #[command(flatten)]
@@ -95,6 +99,8 @@ pub async fn run(args: Args) -> ExitCode {
 struct Written {
     sync_ms: u64,
     inherited: Inherited,
+    /// The suspended tokens of a backup.
+    tokens: Vec<kitchen::Token>,
 }
 
 /// Does all that `init --restore` does before it starts the node, in `dir`. Returns the data directory.
@@ -148,10 +154,12 @@ impl Args {
         write_keys(home, &grant)?;
         files::replace(&home.keys().join(keys::FOUNDER), "", files::PRIVATE)?;
         let mut inherited = Inherited::default();
+        let mut tokens = Vec::new();
         if let Some(file) = &self.restore {
             let (_, config) = compose_configuration(home, &grant, &ports, &inherited, false)?;
-            let restored = backup::restore(file, &config.raft_options(), None)?;
-            let kitchen = backup::read_state(file)?;
+            let (restored, plain) = restore_node((file, &self.key), &config, None)?;
+            let kitchen = backup::read_state(&plain.path)?;
+            tokens = restored.tokens;
             let mut settings = list_inherited(&kitchen, NodeSettings::new());
             settings.retain(|key, _| key != "site.time_zone" || self.time_zone.is_none());
             inherited = Inherited::adopt(settings, home, &self.consent, None)?;
@@ -168,15 +176,15 @@ impl Args {
         let settings = if self.restore.is_some() { &inherited } else { &Inherited::for_new_kitchen() };
         let (text, _) = compose_configuration(home, &grant, &ports, settings, self.sample_menu)?;
         write_configuration(home, &text, files::PUBLIC)?;
-        Ok(Written { sync_ms, inherited })
+        Ok(Written { sync_ms, inherited, tokens })
     }
 
-    fn print_written(&self, home: &Home, Written { sync_ms, inherited }: &Written) {
+    fn print_written(&self, home: &Home, Written { sync_ms, inherited, tokens }: &Written) {
         let election_max_ms = choose_timers(0, *sync_ms).election_max_ms;
-        println!("A disk sync takes {sync_ms} ms, so a silent leader is replaced after {election_max_ms} ms.");
+        println!("A disk sync takes {sync_ms} ms, so the election timeout is {election_max_ms} ms.");
         inherited.print(home);
         if let Some(file) = &self.restore {
-            println!("Restored {}. Its tokens are valid again: check them with `brigade ctl tokens`", file.display());
+            print!("Restored {}.\n{ERASURES_NOTE}\n{}", file.display(), warn_of_tokens(tokens));
         }
     }
 
@@ -248,7 +256,8 @@ async fn print_invitations(kitchen: &Id, home: &Home, node: &LocalNode) -> Resul
          Until three nodes have joined, a failure stops it. Within 24 hours, run this on two more machines:\n\n    brigade join {join}\n\n\
          Sign in as its admin. The link works once:\n\n    {link}\n\n{by_name}\
          The browser does not know the kitchen's CA yet. Its SHA-256 fingerprint is\n{fingerprint}\n\n\
-         To pair a robot, an oven or a camera, run `brigade ctl invite device`.",
+         To pair a robot, an oven or a camera, run `brigade ctl invite device`. Then print `brigade recovery-sheet`: no copy of a backup \
+         can be opened without the key on it.",
         home.config.display()
     );
     Ok(())

@@ -128,7 +128,7 @@ fn print_grant(grant: &NodeGrant, sync_ms: u64) {
     let replaced = grant.replaces.map(|old| format!(", in place of node {old}")).unwrap_or_default();
     println!("Joining kitchen {kitchen} as node {node}{replaced}.");
     println!(
-        "A disk sync takes {sync_ms} ms, and a round trip {round_trip_ms} ms, so a silent leader is replaced after {election_max_ms} ms."
+        "A disk sync takes {sync_ms} ms, and a round trip {round_trip_ms} ms, so the election timeout is {election_max_ms} ms."
     );
 }
 

@@ -34,6 +34,7 @@ pub mod reset;
 pub mod rotate;
 mod rotate_access;
 mod scratch;
+mod sealed;
 mod serving;
 pub mod sheet;
 
@@ -64,7 +65,7 @@ struct Placement {
 /// Further names for which browsers trust a new CA.
 #[derive(clap::Args)]
 struct Domains {
-    /// Let the CA certify all names in this domain of yours; repeatable
+    /// Let the CA certify this name or domain of yours; repeatable
     #[arg(long, value_name = "DOMAIN", value_parser = parse_domain)]
     ca_domain: Vec<String>,
 }
@@ -77,6 +78,8 @@ impl Domains {
 
 fn parse_domain(text: &str) -> Result<String, &'static str> {
     let is_label = |label: &str| !label.is_empty() && label.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
-    let is_domain = text.contains('.') && text.split('.').all(is_label);
-    is_domain.then(|| text.to_ascii_lowercase()).ok_or("use a domain such as kitchen.example")
+    text.split('.')
+        .all(is_label)
+        .then(|| text.to_ascii_lowercase())
+        .ok_or("use a domain such as kitchen.example, or a name such as oven-box")
 }

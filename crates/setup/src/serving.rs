@@ -36,6 +36,8 @@ pub async fn serve_node(path: &Path) -> ExitCode {
         Err(error) if error.is::<node::Restart>() => restart("controller", path),
         Err(error) => {
             if let Some(upgrade) = error.downcast_ref::<node::Upgrade>() {
+                upgrade.0.note_trial();
+                // The watchdog stays on, and ends a program that hangs at its start.
                 let error = upgrade.0.start_instead(["controller".as_ref(), "--config".as_ref(), path.as_os_str()]);
                 return exit_code(Err(anyhow::Error::from(error).context("can't start the new program")));
             }

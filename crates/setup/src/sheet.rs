@@ -8,7 +8,8 @@ use serde_json::Value;
 
 use brigade_api::kitchen::upkeep::BackupsView;
 use brigade_api::kitchen::upkeep::COPY_COMMAND;
-use brigade_backend::recovery::machine::{RecoveryKey, find_keys};
+use brigade_backend::recovery::key::KeyDirectory;
+use brigade_backend::recovery::machine::find_keys;
 use brigade_controller::config::Config;
 use brigade_host::backup_copies::list_rclone_configurations;
 use brigade_kitchen::text::escape_controls;
@@ -49,7 +50,7 @@ pub async fn run(args: Args) -> Result<()> {
 
 async fn describe_kitchen(text: &mut String, config: &Config) -> Result<()> {
     let node = LocalNode::of(config)
-        .context("this node was installed by hand: keep a copy of its configuration and keys instead")?;
+        .context("this node was installed by hand: keep a copy of its configuration and keys instead, and the key from `brigade ctl backup --show-key`")?;
     let ask = async |path: &str| {
         node.get::<Value>(&format!("{}{path}", node.urls[0]))
             .await
@@ -59,6 +60,13 @@ async fn describe_kitchen(text: &mut String, config: &Config) -> Result<()> {
     let kitchen = &config.kitchen;
     let zone = ask("/v1/kitchen").await?["time_zone"].take();
     writeln!(text, "\nKITCHEN {kitchen}, time zone {}", zone.as_str().unwrap_or_default())?;
+    match ask("/v1/cluster/recovery-key").await?["key"].as_str() {
+        Some(key) => writeln!(text, "\nRecovery key: {key}")?,
+        None => writeln!(
+            text,
+            "\nWARNING: print this sheet again after `brigade ctl upgrade finish`, which creates the recovery key."
+        )?,
+    }
     let own = config.backup.as_ref().and_then(|backup| backup.copy_command.as_deref());
     describe_copies(text, own)?;
     for other in backups.nodes.iter().filter(|other| own.is_none() && other.settings.contains_key(COPY_COMMAND)) {
@@ -75,32 +83,40 @@ async fn describe_kitchen(text: &mut String, config: &Config) -> Result<()> {
         text,
         "\nAfter a fire, install Brigade on three machines, and fetch the newest copy as kitchen.backup.\n\
          1. brigade ctl restore kitchen.backup --rehearse, and check its date. Then: brigade init {kitchen} --restore kitchen.backup{keep}\n\
+         \x20  Both ask for the recovery key. It is also the passphrase for: age --decrypt kitchen.backup\n\
          2. On the two other machines: brigade join TOKEN{keep}\n\
          3. Move each arm out of the ovens. Pair each device, with a code from: brigade ctl invite device\n\
          4. Sign in with the link from step 1, and install the new CA on each screen.\n\
          5. Check the menu's allergens, and answer the kitchen's questions.\n\
-         6. Check brigade ctl tokens list, because revoked tokens are valid again.\n\
-         7. brigade ctl webhooks test; brigade ctl backup --copy; brigade doctor\n"
+         6. Check brigade ctl tokens list, and revoke the unwanted ones. Then: brigade ctl tokens keep --all\n\
+         7. Erase again each guest who has asked for that since the backup.\n\
+         8. brigade ctl webhooks test; brigade ctl backup --copy; brigade doctor\n"
     )?)
 }
 
 fn describe_backend(text: &mut String, home: &Home) -> Result<()> {
     let options = backend_file::read(Some(&home.config))?;
     let keys = find_keys(&options)
-        .context("this backend was installed by hand: keep a copy of its configuration and keys instead")?;
+        .context("this backend was installed by hand: keep a copy of its configuration and keys instead, and the key from `brigade backend backup --show-key`")?;
     ensure!(
         !options.is_postgres(),
         "a dump of PostgreSQL has no keys: keep an encrypted copy of {} and {}",
         keys.display(),
         home.config.display()
     );
-    writeln!(text, "\nBACKEND at {}\n\nRecovery key: {}", options.urls.join(", "), RecoveryKey::reveal(keys)?)?;
+    writeln!(
+        text,
+        "\nBACKEND at {}\n\nRecovery key: {}",
+        options.urls.join(", "),
+        KeyDirectory(keys.to_owned()).open()?.reveal()
+    )?;
     describe_copies(text, options.backup.copy_command.as_deref())?;
     Ok(write!(
         text,
         "\nAfter a fire, give a new machine the same name or address, and fetch the newest copy as backend.backup.\n\
          1. brigade backend init --restore backend.backup, which asks for the recovery key\n\
-         2. Revoke tokens again, and ask the shops to send their open orders again.\n\
+         2. Check brigade backend tokens, and revoke the unwanted ones. Then: brigade backend keep --all\n\
+         \x20  Ask the shops to send their open orders again. Repeat the erasures since the backup.\n\
          3. brigade backend backup --copy; brigade doctor\n"
     )?)
 }

@@ -4,12 +4,16 @@ use std::io::ErrorKind;
 use std::net::TcpListener;
 use std::path::Path;
 
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail};
 
+use brigade_backend::recovery::backups;
+use brigade_backend::recovery::key::{KeyDirectory, seal_backup};
 use brigade_backend::{Options, store};
 use brigade_ctl::Confirm;
+use brigade_host::files;
 
 use crate::home::{Home, Server};
+use crate::sealed::KeyArgs;
 
 /// Returns the SQLite file if its path is relative, and nothing is there.
 pub(crate) fn find_missing_file(options: &Options) -> Option<&Path> {
@@ -34,20 +38,42 @@ pub(crate) fn refuse_second_database(options: &Options, config: Option<&Path>) -
     Ok(())
 }
 
+pub(super) const KEEP_TOKENS: &str = "Tokens that may have been revoked since the backup are suspended. List them with `brigade backend tokens`, and \
+    revoke the unwanted ones. Then run `brigade backend keep --all`.";
+
+/// The plain copy stays beside the database, because `file` may be on another machine.
 pub(crate) async fn back_up(options: &Options, file: &Path) -> Result<()> {
-    store::back_up(options, file).await?;
-    let has_keys = brigade_backend::recovery::backups::inspect(file).await?.sealed_machine.is_some();
-    println!("Backed up the database to {}", file.display());
-    if has_keys {
-        println!("It includes the keys and the settings, which the recovery key opens: see `brigade recovery-sheet`.");
+    let plain =
+        store::locate_backup_source(options, file)?.with_added_extension(format!("sealing-{}", std::process::id()));
+    let part = file.with_added_extension("part");
+    let write = async {
+        store::back_up(options, &plain).await?;
+        let has_keys = backups::inspect(&plain).await?.sealed_machine.is_some();
+        let sealed = seal_backup(options, &plain, &part).and_then(|()| files::rename(&part, file));
+        sealed.map(|()| has_keys).with_context(|| format!("{} can't be written", file.display()))
+    };
+    let written = write.await;
+    for temporary in [&plain, &part] {
+        drop(std::fs::remove_file(temporary));
     }
+    let contents = if written? { "the database, the keys and the settings" } else { "the database" };
+    println!("Backed up {contents} to {}", file.display());
+    println!("The file is sealed, and useless without the recovery key from `brigade backend backup --show-key`.");
     Ok(())
 }
 
-pub(crate) async fn restore(options: &Options, file: &Path, confirm: &Confirm) -> Result<()> {
+pub(crate) fn show_key(options: &Options) -> Result<()> {
+    let dir =
+        KeyDirectory::find(options).context("a backend with PostgreSQL takes no backups, so it has no recovery key")?;
+    println!("{}", dir.open()?.reveal());
+    Ok(())
+}
+
+pub(crate) async fn restore(options: &Options, file: &Path, key: &KeyArgs, confirm: &Confirm) -> Result<()> {
     confirm.ask(&format!("replace the database with {}", file.display()))?;
-    let kept = store::restore(options, file).await?;
-    match super::recovery::is_of_other_machine(options, file).await {
+    let plain = key.open(file, KeyDirectory::find(options).and_then(|dir| dir.read().ok()?))?;
+    let kept = store::restore(options, &plain.path).await?;
+    match super::recovery::is_of_other_machine(options, &plain.path).await {
         true => println!(
             "Restored only the database of {0}. Its kitchens and shops trust another CA, so they can't connect. To replace the lost \
              machine, move this backend's files away, and run `brigade backend init --restore {0}`.",
@@ -56,6 +82,9 @@ pub(crate) async fn restore(options: &Options, file: &Path, confirm: &Confirm) -
         false => {
             println!("Restored {}. The kitchens bring back later orders when they next make contact.", file.display())
         }
+    }
+    if store::Store::open(options).await?.tokens().await?.iter().any(|token| token.is_suspended) {
+        println!("{KEEP_TOKENS}");
     }
     if let Some(kept) = kept {
         println!("The previous database is in {}", kept.display());

@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 
 use brigade_backend::Options;
-use brigade_backend::recovery::machine::RecoveryKey;
+use brigade_backend::recovery::key::KeyDirectory;
 use brigade_host::exit::exit_code;
 use brigade_host::files;
 use brigade_net::discovery::Group;
@@ -16,7 +16,7 @@ use brigade_web::access::token;
 
 use super::restore::{self as backend_restore, Place};
 use crate::Placement;
-use crate::backend::recovery::KeyArgs;
+use crate::backend::recovery::open_backup;
 use crate::backend::{file as backend_file, identity, invitation, serve};
 use crate::doctor::network::{Probe, probe_server};
 use crate::home::{Home, Server};
@@ -25,6 +25,7 @@ use crate::local_node::retry;
 use crate::machine::{Host, check_ports, check_same_address};
 use crate::node_files::{quote, write_configuration};
 use crate::progress::{Progress, describe_occupied};
+use crate::sealed::KeyArgs;
 
 const PORT: u16 = 8443;
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -92,11 +93,11 @@ impl Args {
     }
 
     async fn restore_files(&self, progress: &Progress, backup: &std::path::Path) -> Result<()> {
-        let opened = self.key.open_backup(backup).await?;
-        let old = opened.0.options.clone();
+        let opened = open_backup(backup, &self.key).await?;
+        let old = opened.machine.options.clone();
         let port = Some(self.port).filter(|port| *port != PORT);
         let place = Place { address: self.placement.address.as_deref(), port, may_read_old_files: true };
-        backend_restore::print_changes(&old, &backend_restore::write_files(progress, backup, opened, place).await?);
+        backend_restore::print_changes(&old, &backend_restore::write_files(progress, opened, place).await?);
         Ok(())
     }
 
@@ -109,11 +110,7 @@ impl Args {
         files::create_private_directory(&home.data())?;
         let title = format!("Brigade backend at {}", host.name);
         let hosts = std::slice::from_ref(&host.name);
-        issue_certificate(
-            &Authority::create_constrained(&keys.join(CA), &keys.join(CA_KEY), &title, hosts)?,
-            &host,
-            &keys,
-        )?;
+        issue_certificate(&Authority::create(&keys.join(CA), &keys.join(CA_KEY), &title, hosts)?, &host, &keys)?;
         let text = format!(
             "# The main backend. See docs/reference/backend-configuration.md for all keys.\n\
              listen = \"{}\"\nurls = [\"https://{}\"]\ndatabase = {}\noperator_token = \"{}\"\n\n\
@@ -168,7 +165,7 @@ async fn print_invitation(options: &Options, home: &Home) -> Result<()> {
          `brigade recovery-sheet` prints it again.",
         home.config.display(),
         home.keys().join(CA).display(),
-        RecoveryKey::reveal(&home.keys())?
+        KeyDirectory(home.keys()).open()?.reveal()
     );
     Ok(())
 }

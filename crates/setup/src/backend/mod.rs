@@ -96,6 +96,8 @@ enum Command {
         #[command(flatten)]
         confirm: Confirm,
     },
+    /// Let suspended tokens work again after a restore
+    Keep(tokens::Keep),
     /// Register a kitchen or renew its token, and print the token
     ///
     /// The command writes directly to the database, so it works whether or not the backend is running.
@@ -108,14 +110,17 @@ enum Command {
         #[arg(long, value_name = "FILE")]
         token_file: Option<PathBuf>,
     },
-    /// Write a consistent copy of the SQLite database, even while it runs
+    /// Write a sealed copy of the SQLite database, even while it runs
     Backup {
         /// File to write
-        #[arg(required_unless_present = "copy")]
+        #[arg(required_unless_present_any = ["copy", "show_key"])]
         file: Option<PathBuf>,
         /// Make the running backend back up and copy now, and wait
         #[arg(long, conflicts_with = "file")]
         copy: bool,
+        /// Print the recovery key instead
+        #[arg(long, conflicts_with_all = ["file", "copy"])]
+        show_key: bool,
     },
     /// Replace the SQLite database with a backup, even while it runs
     ///
@@ -127,7 +132,7 @@ enum Command {
         #[arg(long)]
         rehearse: bool,
         #[command(flatten)]
-        key: recovery::KeyArgs,
+        key: crate::sealed::KeyArgs,
         #[command(flatten)]
         confirm: Confirm,
     },
@@ -173,10 +178,12 @@ pub async fn run(args: Args) -> ExitCode {
         Some(Command::Tokens) => list_tokens(options).await,
         Some(Command::Revoke { id, confirm }) => revoke_token(options, id, &confirm).await,
         Some(Command::Register { kitchen, token_file }) => register(options, kitchen, token_file.as_deref()).await,
+        Some(Command::Keep(keep)) => keep_tokens(options, keep).await,
+        Some(Command::Backup { show_key: true, .. }) => database::show_key(&options),
         Some(Command::Backup { file: Some(file), .. }) => database::back_up(&options, &file).await,
         Some(Command::Backup { file: None, .. }) => recovery::back_up_and_copy(&options).await,
-        Some(Command::Restore { file, rehearse: true, key, .. }) => recovery::rehearse(&file, &key).await,
-        Some(Command::Restore { file, confirm, .. }) => database::restore(&options, &file, &confirm).await,
+        Some(Command::Restore { file, rehearse: true, key, .. }) => recovery::rehearse(&options, &file, &key).await,
+        Some(Command::Restore { file, key, confirm, .. }) => database::restore(&options, &file, &key, &confirm).await,
     };
     brigade_host::exit::exit_code(result)
 }
@@ -306,6 +313,18 @@ async fn revoke_token(options: Options, id: protocol::Id, confirm: &Confirm) -> 
     let entry = AuditEntry::of_command("revoke_token", format!("tokens/{id}"));
     let row = open(options).await?.tokens.revoke_token(&id, entry).await?;
     println!("Revoked token {id}, owned by {}", row.holder);
+    Ok(())
+}
+
+async fn keep_tokens(options: Options, tokens::Keep { mut ids, all }: tokens::Keep) -> Result<()> {
+    let backend = open(options).await?;
+    if all {
+        ids.extend(backend.store().tokens().await?.into_iter().filter(|row| row.is_suspended).map(|row| row.id));
+    }
+    for id in ids {
+        let entry = AuditEntry::of_command("keep_token", format!("tokens/{id}"));
+        println!("Kept token {id}, owned by {}", backend.tokens.keep_token(&id.parse()?, entry).await?.holder);
+    }
     Ok(())
 }
 

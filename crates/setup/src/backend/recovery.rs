@@ -1,86 +1,80 @@
 //! The backend's commands that show whether it could be replaced: a backup with its copy, and the rehearsal of a restore.
 
-use std::io::{BufRead, IsTerminal};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use tokio::time::{Instant, sleep};
 
 use brigade_backend::recovery::backups;
-use brigade_backend::recovery::machine::{Machine, RecoveryKey, find_keys, list_files};
+use brigade_backend::recovery::key::KeyDirectory;
+use brigade_backend::recovery::machine::{Machine, find_keys, list_files};
 use brigade_backend::{Options, store};
 use brigade_host::backups::Status;
 use brigade_net::tls::pinning::format_fingerprint;
+use brigade_sealing::RecoveryKey;
 
 use crate::backend::restore::rehearse_restore;
 use crate::scratch::create_scratch;
+use crate::sealed::{KeyArgs, Opened};
 
 /// How long a backup may take. Its copy has a limit of its own.
 const PATIENCE: Duration = Duration::from_secs(300);
 
-#[derive(clap::Args)]
-pub(crate) struct KeyArgs {
-    /// File with the recovery key [default: read it from standard input]
-    #[arg(long, value_name = "FILE")]
-    recovery_key_file: Option<PathBuf>,
+/// A plain backup, with the backend's keys and settings.
+pub(crate) struct Unsealed {
+    pub backup: Opened,
+    pub machine: Machine,
+    pub key: RecoveryKey,
 }
 
-impl KeyArgs {
-    /// Checks a backup, and opens its keys and settings.
-    pub(crate) async fn open_backup(&self, backup: &Path) -> Result<(Machine, RecoveryKey)> {
-        let sealed = backups::inspect(backup).await?.sealed_machine.with_context(|| {
-            format!(
-                "{} has no keys, because it is from a release before 0.5.0, or from a backend without its own CA: see docs/operate/backend-recovery.md",
-                backup.display()
-            )
-        })?;
-        let key = self.read()?;
-        Ok((
-            key.unseal(&sealed).context("the recovery key does not open this backup: check it for a typing error")?,
-            key,
-        ))
-    }
+/// Checks a backup, and opens its keys and settings.
+pub(crate) async fn open_backup(file: &Path, args: &KeyArgs) -> Result<Unsealed> {
+    open_machine(args.open(file, None)?, args).await?.map_err(|_| {
+        anyhow!(
+            "{} has no keys, because it is from a release before 0.5.0, or from a backend without its own CA: see docs/operate/backend-recovery.md",
+            file.display()
+        )
+    })
+}
 
-    fn read(&self) -> Result<RecoveryKey> {
-        let text = match &self.recovery_key_file {
-            Some(path) => {
-                brigade_host::input::read_text(path).with_context(|| format!("can't read {}", path.display()))?
-            }
-            None => {
-                if std::io::stdin().is_terminal() {
-                    eprint!("Recovery key: ");
-                }
-                std::io::stdin().lock().lines().next().transpose()?.unwrap_or_default()
-            }
-        };
-        RecoveryKey::parse(&text).context("give the recovery key from the recovery sheet, which has 32 digits and letters: type it, or use --recovery-key-file")
-    }
+/// Gives the backup back if it has no keys.
+async fn open_machine(backup: Opened, args: &KeyArgs) -> Result<Result<Unsealed, Opened>> {
+    let Some(sealed) = backups::inspect(&backup.path).await?.sealed_machine else { return Ok(Err(backup)) };
+    let key = backup.key.clone().map_or_else(|| args.read(), Ok)?;
+    let machine = Machine::unseal(&sealed, &key);
+    let machine = machine.context("the recovery key does not open this backup: check it for a typing error")?;
+    Ok(Ok(Unsealed { backup, machine, key }))
 }
 
 /// Returns true if a backup has keys that this backend's recovery key does not open.
 pub(crate) async fn is_of_other_machine(options: &Options, backup: &Path) -> bool {
     let sealed = backups::inspect(backup).await.ok().and_then(|inspection| inspection.sealed_machine);
-    let key = find_keys(options).and_then(|dir| RecoveryKey::open(dir).ok());
-    sealed.zip(key).is_some_and(|(sealed, key)| key.unseal(&sealed).is_none())
+    let key = find_keys(options).and_then(|dir| KeyDirectory(dir.to_owned()).open().ok());
+    sealed.zip(key).is_some_and(|(sealed, key)| Machine::unseal(&sealed, &key).is_none())
 }
 
-pub(crate) async fn rehearse(backup: &Path, key: &KeyArgs) -> Result<()> {
-    let opened = match backups::inspect(backup).await?.sealed_machine {
-        Some(_) => Some(key.open_backup(backup).await?),
-        None => None,
-    };
+/// `options` are those of this machine's backend, whose `doctor` asks for a rehearsal.
+pub(crate) async fn rehearse(options: &Options, backup: &Path, args: &KeyArgs) -> Result<()> {
+    let opened = open_machine(args.open(backup, None)?, args).await?;
     let scratch = create_scratch(backup)?;
-    let keys = opened.as_ref().map(|(machine, _)| describe_machine(machine));
-    let database = match opened {
-        Some(opened) => rehearse_restore(backup, opened, scratch.path()).await?,
-        None => {
+    let keys = opened.as_ref().ok().map(|unsealed| describe_machine(&unsealed.machine));
+    let (key, database) = match opened {
+        Ok(unsealed) => (Some(unsealed.key.clone()), rehearse_restore(unsealed, scratch.path()).await?),
+        Err(plain) => {
             let database = scratch.path().join("brigade.db");
             let options = Options { database: format!("sqlite://{}", database.display()), ..Options::default() };
-            store::restore(&options, backup).await?;
-            database
+            store::restore(&options, &plain.path).await?;
+            (plain.key, database)
         }
     };
+    if let Some((key, dir)) = key.zip(KeyDirectory::find(options))
+        && !dir.note_rehearsal(&key).unwrap_or(false)
+    {
+        eprintln!(
+            "brigade: the key is right. To end the warning of `brigade doctor`, rehearse once as root on the backend's machine"
+        );
+    }
     let restored = backups::inspect(&database).await?;
     println!("Restored {} into a scratch directory, and deleted that again.", backup.display());
     println!("kitchens  {}\norders    {}", restored.kitchens, restored.contents.work);
@@ -110,13 +104,13 @@ pub(crate) async fn back_up_and_copy(options: &Options) -> Result<()> {
             true | false => sleep(Duration::from_millis(250)).await,
         }
     };
-    status.failure.map_or(Ok(()), |why| Err(anyhow::anyhow!("the backup failed: {why}")))?;
+    status.failure.map_or(Ok(()), |why| Err(anyhow!("the backup failed: {why}")))?;
     let name = status.newest.context("the backup has vanished")?.name;
     ensure!(
         status.has_copy_command,
         "wrote {name}, but did not copy it: set backup.copy_command, and restart the backend"
     );
-    status.copy_failure.map_or(Ok(()), |why| Err(anyhow::anyhow!("wrote {name}, but its copy failed: {why}")))?;
+    status.copy_failure.map_or(Ok(()), |why| Err(anyhow!("wrote {name}, but its copy failed: {why}")))?;
     println!("Wrote {name}, and copied it.");
     Ok(())
 }

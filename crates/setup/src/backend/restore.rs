@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 
-use brigade_backend::recovery::machine::{Machine, RecoveryKey, list_files};
+use brigade_backend::recovery::key::KeyDirectory;
+use brigade_backend::recovery::machine::{Machine, list_files};
 use brigade_backend::{Options, store};
 use brigade_host::files;
 use brigade_host::input::read_text;
@@ -13,8 +14,11 @@ use brigade_net::address::parse_movable;
 use brigade_net::tls::authority::{Authority, write_secret};
 use brigade_net::tls::{CA, CA_KEY, NODE, NODE_KEY};
 
+use super::database::KEEP_TOKENS;
 use super::init::{issue_certificate, locate_database};
+use super::recovery::Unsealed;
 use crate::backend::file::check_as_start;
+use crate::backup::ERASURES_NOTE;
 use crate::home::{Home, Server};
 use crate::machine::{Host, check_ports};
 use crate::node_files::write_configuration;
@@ -31,18 +35,17 @@ pub(super) struct Place<'a> {
 }
 
 /// Does all that `backend init --restore` does before it starts the backend, in `dir`. Returns the path of the database.
-pub(crate) async fn rehearse_restore(backup: &Path, opened: (Machine, RecoveryKey), dir: &Path) -> Result<PathBuf> {
+pub(crate) async fn rehearse_restore(opened: Unsealed, dir: &Path) -> Result<PathBuf> {
     let progress = Progress::begin(Home::choose(Server::Backend, Some(dir))?, "rehearsal", "")?;
     let place = Place { address: Some("127.0.0.1"), port: Some(0), may_read_old_files: false };
-    write_files(&progress, backup, opened, place).await?;
+    write_files(&progress, opened, place).await?;
     Ok(progress.home.data().join("brigade.db"))
 }
 
 /// Returns the new settings, which have passed the checks of a start.
 pub(super) async fn write_files(
     progress: &Progress,
-    backup: &Path,
-    (machine, key): (Machine, RecoveryKey),
+    Unsealed { backup, machine, key }: Unsealed,
     place: Place<'_>,
 ) -> Result<Options> {
     let (home, keys) = (&progress.home, progress.home.keys());
@@ -54,13 +57,15 @@ pub(super) async fn write_files(
     files::create_private_directory(&home.data())?;
     files::replace(&keys.join(CA), &machine.authority, files::PUBLIC)?;
     write_secret(&keys.join(CA_KEY), &machine.authority_key)?;
-    key.store(&keys)?;
+    let key_directory = KeyDirectory(keys.clone());
+    key_directory.store(&key)?;
+    key_directory.note_rehearsal(&key)?;
     issue_certificate(&Authority::load(&keys.join(CA), &keys.join(CA_KEY))?, &host, &keys)?;
     let mut options = relocate(machine, home, place.may_read_old_files)?;
     options.urls = vec![format!("https://{}", port.address)];
     options.listen = port.listen;
     let options = check_as_start(options).context("the backend would not start with the backup's settings")?;
-    store::restore(&options, backup).await?;
+    store::restore(&options, &backup.path).await?;
     let text = toml::to_string(&options).context("the backup's settings can't be written")?;
     write_configuration(home, &format!("# The main backend, restored from a backup.\n{text}"), files::PRIVATE)?;
     Ok(options)
@@ -127,7 +132,8 @@ fn relocate(mut machine: Machine, home: &Home, may_read_old_files: bool) -> Resu
 
 pub(super) fn print_result(options: &Options) {
     println!(
-        "\nThe backend is running at {}, with its earlier CA and tokens.\n\n\
+        "\nThe backend is running at {}, with its earlier CA.\n\n\
+         {KEEP_TOKENS}\n{ERASURES_NOTE}\n\n\
          Its page shows which kitchens have made contact. Now follow docs/operate/backend-recovery.md.",
         options.urls.join(", ")
     );

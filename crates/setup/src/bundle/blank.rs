@@ -59,8 +59,11 @@ fn redact_guest_fields(value: &mut serde_json::Value) {
     // A question's sentence repeats the guest's words or allergens.
     let quotes_guest =
         value["kind"].as_str().is_some_and(|kind| kind.starts_with("allerg")) || value.get("words").is_some();
+    // A reason that a person has typed stands beside their name, or in a cancelled order.
+    let is_typed = value.get("actor").is_some() || value["status"] == "CANCELLED";
     for (name, field) in value.as_object_mut().into_iter().flatten() {
         match name.as_str() {
+            "reason" if is_typed && field.as_str().is_some_and(|text| !text.is_empty()) => *field = REDACTED.into(),
             name if brigade_kitchen::personal::is_personal(name, field) => *field = REDACTED.into(),
             "question" | "message" if quotes_guest => *field = REDACTED.into(),
             _ => redact_guest_fields(field),
@@ -78,7 +81,7 @@ pub(crate) fn redact_sentences(records: &str) -> String {
 
 fn redact_sentences_in(value: &mut serde_json::Value) {
     use serde_json::Value::{Array, Object, String};
-    if value["action"] == "accept_allergen_conflicts" {
+    if value["action"] == "accept_allergen_conflicts" || value["action"] == "cancel_order" {
         value["detail"] = REDACTED.into();
     }
     match value {
@@ -126,6 +129,8 @@ mod tests {
         let records =
             r#"[{"text":"The guest has an allergy: lupin"},{"action":"accept_allergen_conflicts","detail":"lupin"}]"#;
         assert!(!redact_sentences(records).contains("lupin"));
+        let typed = r#"[{"action":"cancel_order","actor":"ann","reason":"Ada","detail":"Ada"},{"status":"CANCELLED","reason":"Ada"}]"#;
+        assert!(!redact_sentences(typed).contains("Ada"));
     }
 
     #[test]

@@ -15,6 +15,7 @@ use clap::Subcommand;
 use brigade_controller::config::{Config, NodeConfig};
 use brigade_controller::enrolment::keys::find_host as host;
 use brigade_net::tls::authority::{Authority, Summary, write, write_secret};
+use brigade_net::tls::constraints::is_outside_constraints;
 use brigade_net::tls::renewal::Existing;
 use brigade_net::tls::{CA, CA_KEY, NODE, NODE_KEY, PEER, PEER_KEY, PEERS_CA, PEERS_CA_KEY};
 use brigade_protocol::Id;
@@ -81,8 +82,9 @@ impl Issue {
              doctor` to check them, or `brigade rotate-keys` to replace its CAs"
         );
         std::fs::create_dir_all(&self.out).with_context(|| format!("can't create directory {}", self.out.display()))?;
-        let public = self.authority(CA, CA_KEY, &format!("Brigade kitchen {}", config.kitchen))?;
-        let peers = self.authority(PEERS_CA, PEERS_CA_KEY, &format!("Brigade replicas of {}", config.kitchen))?;
+        let public = self.authority(CA, CA_KEY, &format!("Brigade kitchen {}", config.kitchen), &config)?;
+        let peers =
+            self.authority(PEERS_CA, PEERS_CA_KEY, &format!("Brigade replicas of {}", config.kitchen), &config)?;
         for node in &config.nodes {
             self.issue(&config, node, &public, &peers)?;
         }
@@ -110,8 +112,13 @@ impl Issue {
         Ok(())
     }
 
-    fn authority(&self, certificate: &str, key: &str, name: &str) -> Result<Authority> {
-        Ok(Authority::open(&self.out.join(certificate), &self.out.join(key), name)?)
+    /// A new CA permits every name that this command is about to certify.
+    fn authority(&self, certificate: &str, key: &str, name: &str, config: &Config) -> Result<Authority> {
+        let nodes = config.nodes.iter().flat_map(|node| [host(&node.api), host(&node.peer)]);
+        let listen = [config.listen_api, config.listen_peer].into_iter().flatten().map(|at| at.ip().to_string());
+        let others = self.services.iter().map(Id::to_string).chain(self.names.iter().cloned());
+        let hosts: BTreeSet<String> = nodes.chain(listen).chain(others).collect();
+        Ok(Authority::open(&self.out.join(certificate), &self.out.join(key), name, &Vec::from_iter(hosts))?)
     }
 
     fn issue(&self, config: &Config, node: &NodeConfig, public: &Authority, peers: &Authority) -> Result<()> {
@@ -160,7 +167,9 @@ impl Issue {
         certificate: &Path,
         key: &Path,
     ) -> Result<()> {
-        let existing = Existing::read(certificate).ok().filter(|old| key.exists() && old.validity.has_begun());
+        let is_usable =
+            |old: &Existing| key.exists() && old.validity.has_begun() && authority.check_issued(old).is_ok();
+        let existing = Existing::read(certificate).ok().filter(is_usable);
         let existing = existing.map(|old| old.summary);
         let is_valid = |summary: &Summary| {
             summary.days_left() >= RENEW_DAYS && names.iter().all(|name| summary.names.contains(name))
@@ -171,6 +180,15 @@ impl Issue {
         }
         authority.issue(subject, names, certificate, key)?;
         println!("{} has been issued for {}", certificate.display(), names.join(", "));
+        if certificate.ends_with(NODE)
+            && is_outside_constraints(&std::fs::read_to_string(certificate)?, authority.certificate())
+        {
+            eprintln!(
+                "Warning: the CA does not permit all these names, so only Brigade's programs accept this certificate. For a new CA, \
+                 delete {}, and repeat this command: see docs/operate/tls.md",
+                self.out.join(CA).display()
+            );
+        }
         Ok(())
     }
 }

@@ -5,12 +5,13 @@ use std::path::Path;
 use brigade_api::kitchen::upkeep::BackupsView;
 use brigade_backend::Options;
 use brigade_backend::recovery::backups;
-use brigade_backend::recovery::machine::{RecoveryKey, find_keys};
+use brigade_backend::recovery::key::KeyDirectory;
+use brigade_backend::recovery::machine::{Machine, find_keys};
 use brigade_controller::config::Config;
 use brigade_host::backup_copies::Copies;
 use brigade_host::backups::{Status, mounts};
 use brigade_host::clock::wall_ms;
-use brigade_replica::{backup, is_conversion_copy};
+use brigade_replica::{backup, read_conversion_index};
 
 use super::Finding;
 use crate::local_node::LocalNode;
@@ -57,21 +58,37 @@ pub(crate) fn check_node_backups(config: &Config, upkeep: Option<&BackupsView>) 
         }
         None => judge_copy_by_age(&copies, options.every_h, COMMAND),
     });
+    findings.extend(check_recovery_key(upkeep));
     findings
 }
 
-/// Names the backups that no node deletes: those of former nodes, and those that were kept before a switch of the rules or a conversion.
+fn check_recovery_key(upkeep: Option<&BackupsView>) -> Option<Finding> {
+    let is_untried = upkeep?.recovery_key_rehearsed == Some(false);
+    is_untried
+        .then(|| ask_for_rehearsal("`brigade ctl backup --out FILE`, and then `brigade ctl restore FILE --rehearse`"))
+}
+
+fn ask_for_rehearsal(commands: &str) -> Finding {
+    let text = "no rehearsal has used the recovery key, without which no copy of a backup can be opened";
+    Finding::warning(
+        TOPIC,
+        text,
+        format!("print `brigade recovery-sheet`. With the key from that sheet, run {commands}"),
+    )
+}
+
+/// Names the backups that are not rotated: those of former nodes, and those that were kept before a switch of the rules or a conversion.
 fn check_lasting_backups(config: &Config, dir: &Path, upkeep: &BackupsView) -> Option<Finding> {
     let is_lasting = |name: &String| {
         let owner = name.strip_prefix(&format!("{}-node", config.kitchen)).and_then(|rest| rest.split_once('-'));
         let is_former =
             |node: &str| !upkeep.nodes.is_empty() && upkeep.nodes.iter().all(|it| it.node.to_string() != node);
         let is_kept = owner.is_some_and(|(node, rest)| is_former(node) || rest.contains("-rules"));
-        (name.ends_with(".backup") && is_kept) || is_conversion_copy(name)
+        (name.ends_with(".backup") && is_kept) || read_conversion_index(name).is_some()
     };
     let files = [dir, &config.data_dir].into_iter().flat_map(std::fs::read_dir).flatten().flatten();
     let names: Vec<String> = files.filter_map(|file| file.file_name().into_string().ok()).filter(is_lasting).collect();
-    let text = format!("no node ever deletes {}", names.join(", "));
+    let text = format!("only an erasure deletes {}", names.join(", "));
     (!names.is_empty())
         .then(|| Finding::warning(TOPIC, text, "delete each once you no longer need it, because it has guests' data"))
 }
@@ -108,27 +125,25 @@ pub(crate) async fn check_backend_backups(options: &Options) -> Vec<Finding> {
         }
         Err(_) => judge_copy_by_age(&copies, options.backup.every_h, COMMAND),
     });
-    if find_keys(options).is_some_and(RecoveryKey::is_unseen) {
-        let text = "the recovery key has never been shown, so no backup could replace this machine";
-        findings.push(Finding::warning(TOPIC, text, "print `brigade recovery-sheet`, and keep it in another building"));
+    if KeyDirectory::find(options).is_some_and(|dir| !dir.is_rehearsed()) {
+        findings.push(ask_for_rehearsal(
+            "`brigade backend backup FILE`, and then `brigade backend restore FILE --rehearse`",
+        ));
     }
     findings
 }
 
 async fn read_backend_backup(options: &Options, path: &Path) -> Result<String, String> {
     let inspection = backups::inspect(path).await.map_err(|error| error.to_string())?;
-    let keys =
-        match find_keys(options).filter(|dir| !RecoveryKey::is_unseen(dir) || inspection.sealed_machine.is_some()) {
-            Some(dir) => {
-                let key = RecoveryKey::open(dir).map_err(|error| error.to_string())?;
-                inspection
-                    .sealed_machine
-                    .and_then(|sealed| key.unseal(&sealed))
-                    .ok_or("it has no keys that the recovery key opens")?;
-                ", and the keys"
-            }
-            None => "",
-        };
+    let keys = match find_keys(options).map(|dir| KeyDirectory(dir.to_owned())) {
+        Some(dir) => {
+            let key = dir.read().map_err(|error| error.to_string())?;
+            let machine = inspection.sealed_machine.zip(key).and_then(|(sealed, key)| Machine::unseal(&sealed, &key));
+            machine.ok_or("it has no keys that the recovery key opens")?;
+            ", and the keys"
+        }
+        None => "",
+    };
     Ok(format!("{} kitchens{keys}", inspection.kitchens))
 }
 
