@@ -107,9 +107,10 @@ fn debug_bundle_covers_every_replica_and_contains_no_secrets() {
     let token = kitchen.token.clone().expect("a kitchen in token mode has an initial token");
     std::fs::write(path("token"), &token).expect("the directory is writable");
     let ask = |api: &str, words: &[&str]| ctl(api, &[&["--token-file", &path("token")], words].concat());
-    // Place an order, then cancel it with a reason that contains the token, as an operator might do by mistake.
+    // One reason names a guest, and the other contains the token, which an operator might type by mistake.
     ask(&kitchen.api(), &["orders", "place", "margherita", "--id", "table-7"]);
-    ask(&kitchen.api(), &["orders", "cancel", "table-7", "--yes", "--reason", &format!("oops {token}")]);
+    ask(&kitchen.api(), &["orders", "cancel", "table-7", "--yes", "--reason", "Lovelace has left"]);
+    ask(&kitchen.api(), &["hold", "--reason", &format!("oops {token}")]);
     let dead = format!("http://{}", free_address());
     let (archive, config) = (path("bundle.tar.gz"), path("node.toml"));
     let made = ask(&format!("{},{dead}", kitchen.api()), &["debug-bundle", "--out", &archive, "--config", &config]);
@@ -138,7 +139,7 @@ fn debug_bundle_covers_every_replica_and_contains_no_secrets() {
     );
     assert!(about["replicas"][1]["missing"][0]["why"].to_string().contains("refused"), "{about:#}");
     for (name, text) in &files {
-        for secret in [token.as_str(), &token[8..], "hunter2-secret"] {
+        for secret in [token.as_str(), &token[8..], "hunter2-secret", "Lovelace"] {
             assert!(!text.contains(secret), "{secret} in {name}");
         }
     }

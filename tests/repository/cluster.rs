@@ -98,7 +98,7 @@ fn compose_mounts_exist_and_systemd_units_are_hardened() {
         {
             assert!(text.lines().any(|l| l == line), "{unit} lacks {line}");
         }
-        assert!(text.contains(&format!("ExecStart=/usr/bin/brigade {command} --config /etc/brigade/")), "{unit}");
+        assert!(text.contains(&format!("/usr/bin/brigade {command} --config /etc/brigade/")), "{unit}");
     }
 }
 

@@ -9,9 +9,10 @@ use serde_json::Value;
 
 #[test]
 fn backup_of_newer_release_is_kept_only_if_intact() {
-    let kitchen = Kitchen::open();
+    let mut kitchen = Kitchen::open();
     let [own, kept, cut] = ["own", "kept", "cut"].map(|name| kitchen.dir.path().join(name));
-    assert_eq!(back_up(&kitchen.api(), &own).code(), 0);
+    kitchen.process.kill();
+    kitchen.ctl(&["backup", "--data-dir", &kitchen.node.data_dir.to_string_lossy(), "--out", &own.to_string_lossy()]);
     let newer = raise_rules(std::fs::read(own).unwrap());
 
     let ended = back_up(&serve_once(newer.clone()), &kept);

@@ -51,9 +51,9 @@ fn restored_kitchen_controls_devices_and_finishes_orders() {
     assert_eq!(kitchen.post("/v1/kitchen/resume", "{}").status, 200);
     kitchen.order("after");
     ["open", "after"].iter().for_each(|order| kitchen.wait_until_ready(order));
+    assert_eq!(output_of(&ctl(&kitchen, &["verify", path_str(&copy)])), taken);
     kill_and_move_data(&mut kitchen);
 
-    assert_eq!(output_of(&ctl(&kitchen, &["verify", path_str(&copy)])), taken);
     let config = kitchen.dir.path().join("node.toml");
     let made = output_of(&ctl(&kitchen, &["restore", path_str(&copy), "--config", path_str(&config)]));
     assert_eq!(made["incarnation"], 2);
@@ -68,6 +68,33 @@ fn restored_kitchen_controls_devices_and_finishes_orders() {
     let open = kitchen.get("/v1/incidents?open=true").body;
     assert_eq!((open["items"].as_array().map(Vec::len), &open["items"][0]["kind"]), (Some(1), &"menu_restored".into()));
     kitchen.assert_well();
+}
+
+#[test]
+fn downloaded_backup_opens_elsewhere_only_with_recovery_key() {
+    let mut kitchen = Kitchen::open();
+    kitchen.put("/v1/orders/o1", r#"{ "items": ["margherita"], "guest_name": "Ada Lovelace" }"#);
+    let [copy, key, config] = ["a.backup", "key", "node.toml"].map(|name| kitchen.dir.path().join(name));
+    kitchen.ctl(&["backup", "--out", path_str(&copy)]);
+    assert!(!String::from_utf8_lossy(&fs::read(&copy).unwrap()).contains("Lovelace"));
+    let right = kitchen.ctl(&["backup", "--show-key"]);
+    let rehearse = ["restore", path_str(&copy), "--rehearse", "--recovery-key-file", path_str(&key)];
+    let is_rehearsed = |kitchen: &Kitchen| kitchen.get("/v1/cluster/backups").body["recovery_key_rehearsed"].clone();
+    assert_eq!((ctl(&kitchen, &rehearse[..3]).code(), is_rehearsed(&kitchen)), (1, false.into()));
+    fs::write(&key, format!("\u{feff}{}\r\n", right.trim().to_uppercase())).unwrap();
+    kitchen.ctl(&rehearse);
+    assert_eq!(is_rehearsed(&kitchen), true);
+
+    fs::remove_dir_all(kill_and_move_data(&mut kitchen)).unwrap();
+    let restore = ["restore", path_str(&copy), "--config", path_str(&config), "--recovery-key-file", path_str(&key)];
+    fs::write(&key, "0".repeat(32)).unwrap();
+    let refused = ctl(&kitchen, &restore);
+    assert!(refused.stderr.contains("does not open") && !kitchen.node.data_dir.exists(), "{}", refused.stderr);
+    fs::write(&key, &right).unwrap();
+    output_of(&ctl(&kitchen, &restore));
+    start(&mut kitchen);
+    assert_eq!(kitchen.get("/v1/orders/o1").body["guest_name"], "Ada Lovelace");
+    assert_eq!(kitchen.ctl(&["backup", "--show-key"]), right, "the recovery sheet stays right");
 }
 
 #[test]
@@ -141,26 +168,44 @@ fn scheduled_backup_survives_backups_from_future() {
 }
 
 #[test]
-fn restore_lists_tokens_that_are_valid_again() {
+fn restored_token_works_only_once_it_is_kept() {
     let mut kitchen = Kitchen::open_with(|node| node.access = "mode = \"tokens\"".to_owned());
     let (api, root) = (kitchen.api(), kitchen.token.clone().expect("the kitchen requires tokens"));
-    let as_root = |args: &[&str]| {
+    let run_as = |token: &str, args: &[&str]| {
         let mut command = brigade(&[&["ctl", "--api", &api], args].concat());
-        command.env("BRIGADE_TOKEN", &root);
+        command.env("BRIGADE_TOKEN", token);
         let ended = run(command);
         assert_eq!(ended.code(), 0, "{}", ended.stderr);
         ended.stdout
     };
+    let as_root = |args: &[&str]| run_as(&root, args);
     let (copy, config) = (kitchen.dir.path().join("a.backup"), kitchen.dir.path().join("node.toml"));
-    as_root(&["tokens", "add", "--id", "leaked", "--name", "till", "--role", "admin"]);
+    let [leaked, wanted] = [("leaked", "admin"), ("wanted", "viewer")].map(|(id, role)| {
+        let added = as_root(&["--json", "tokens", "add", "--id", id, "--name", "till", "--role", role]);
+        serde_json::from_str::<Value>(&added).unwrap()["token"].as_str().map(str::to_owned)
+    });
     as_root(&["backup", "--out", path_str(&copy)]);
     as_root(&["tokens", "revoke", "leaked", "--yes"]);
     kill_and_move_data(&mut kitchen);
     let said = as_root(&["restore", path_str(&copy), "--config", path_str(&config)]);
     let is_listed = said.lines().any(|line| line.split_whitespace().take(3).eq(["leaked", "till", "admin"]));
-    assert!(is_listed && said.contains("even if they were revoked"), "{said}");
+    assert!(is_listed && said.contains("tokens keep --all"), "{said}");
     start(&mut kitchen);
-    as_root(&["tokens", "revoke", "leaked", "--yes"]);
+    let new_root = wait_for("a new first token", || {
+        kitchen.token = Some(fs::read_to_string(kitchen.node.data_dir.join("admin-token")).ok()?.trim().to_owned());
+        kitchen.token.clone().filter(|_| kitchen.get("/v1/tokens").status == 200)
+    });
+    let mut try_both = || {
+        [&leaked, &wanted].map(|token| {
+            kitchen.token.clone_from(token);
+            kitchen.get("/v1/kitchen").status
+        })
+    };
+    assert_eq!(try_both(), [401, 401]);
+    run_as(&new_root, &["tokens", "revoke", "leaked", "--yes"]);
+    run_as(&new_root, &["tokens", "keep", "--all"]);
+    assert_eq!(try_both(), [401, 200]);
+    assert!(run_as(&new_root, &["--json", "audit"]).contains("till, kept after a restore"));
 }
 
 /// Makes an archived order in a backup unreadable, and corrects the checksum. The kitchen panics on each entry that refers to this order.
@@ -188,9 +233,10 @@ fn everything_before_entry_that_crashes_replica_is_recovered() {
     let (copy, config) = (kitchen.dir.path().join("a.backup"), kitchen.dir.path().join("node.toml"));
     kitchen.order("spoilt");
     output_of(&ctl(&kitchen, &["orders", "cancel", "spoilt", "--yes"]));
-    output_of(&ctl(&kitchen, &["backup", "--out", path_str(&copy)]));
+    let moved = kill_and_move_data(&mut kitchen);
+    output_of(&ctl(&kitchen, &["backup", "--data-dir", path_str(&moved), "--out", path_str(&copy)]));
     spoil_archived_order(&copy, b"o/spoilt");
-    fs::remove_dir_all(kill_and_move_data(&mut kitchen)).expect("the directory can be deleted");
+    fs::remove_dir_all(moved).expect("the directory can be deleted");
     output_of(&ctl(&kitchen, &["restore", path_str(&copy), "--config", path_str(&config)]));
     fs::remove_file(&copy).expect("the backup can be deleted");
     start(&mut kitchen);

@@ -16,13 +16,14 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 164] = [
+const COMMANDS: [&str; 167] = [
     "",
     "controller",
     "backend",
     "backend token",
     "backend tokens",
     "backend revoke",
+    "backend keep",
     "backend register",
     "backend backup",
     "backend restore",
@@ -132,6 +133,7 @@ const COMMANDS: [&str; 164] = [
     "ctl tokens list",
     "ctl tokens add",
     "ctl tokens revoke",
+    "ctl tokens keep",
     "ctl label",
     "ctl upgrade",
     "ctl upgrade status",
@@ -151,6 +153,7 @@ const COMMANDS: [&str; 164] = [
     "ctl imports show",
     "ctl imports retry",
     "ctl imports remove",
+    "ctl imports erase",
     "ctl backup",
     "ctl verify",
     "ctl restore",

@@ -97,13 +97,14 @@ async fn write_attempts_are_audited_but_reads_are_not() {
     let operations = operations(&router).await;
     let settings = call(&router, "GET", "/v1/kitchen/settings", None).await;
     let (mut known, mut changes, mut secrets) = (0, 0, vec![ADMIN.to_owned()]);
-    for (method, path, _) in RULES {
+    // The routes of an upgrade need a whole node.
+    for &(method, path, _) in RULES.iter().filter(|(_, path, _)| !path.starts_with("/v1/upgrade")) {
         let mut body = (method != "GET").then(|| body(method, path, &settings));
         if let Some(revision) = body.as_mut().and_then(|body| body.get_mut("revision")) {
             *revision = call(&router, "GET", path, None).await["revision"].take();
         }
         let answer = call(&router, method, path, body).await;
-        secrets.extend(answer["token"].as_str().map(str::to_owned));
+        secrets.extend(answer["token"].as_str().filter(|token| *token != id_in(path)).map(str::to_owned));
         secrets.extend(answer["code"].as_str().and_then(|link| Some(link.split_once("#code=")?.1.to_owned())));
         let page = call(&router, "GET", "/v1/audit", None).await;
         let new: Vec<&Value> =
@@ -111,13 +112,16 @@ async fn write_attempts_are_audited_but_reads_are_not() {
         // Two of the write requests leave no audit record in this test. A backend exchange is audited only if it assigns orders, and this
         // one assigns none. Cancelling a pizza is audited as an action on its order, and the pizza used here does not belong to any order.
         // A connection needs a real backend, so tests/python/install checks its record.
-        // Testing the alerts and asking for a backup change nothing in the kitchen.
+        // Testing the alerts, asking for a backup and rehearsing its restore change nothing that the kitchen does.
+        // Only a restore suspends a token, so tests/system/restore.rs checks the record of keeping one.
         let unrecorded = [
             "/v1/quotes",
             "/v1/backend/exchange",
             "/v1/pizzas/{id}/cancellation",
             "/v1/alerts/test",
             "/v1/cluster/backups",
+            "/v1/cluster/recovery-key/rehearsal",
+            "/v1/tokens/{id}/keep",
         ];
         let is_read = method == "GET"
             || path.ends_with("previews")

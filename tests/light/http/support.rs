@@ -107,7 +107,7 @@ impl Kitchen {
                 (100 * factor, 400 * factor, 800 * factor);
             options.propose_limit = Duration::from_secs(2 * factor);
             if let Some(backup) = backup {
-                brigade_replica::backup::restore(backup, &options, None).unwrap();
+                brigade_replica::backup::restore(backup, &options, None, &[]).unwrap();
             }
             members.insert(id, start(options, peer, api, access.clone()).await);
         }

@@ -39,7 +39,7 @@ async fn steal(role: Role) -> (Site, User) {
 /// Sends a valid request to every route that can change something. Calls `check` after each one.
 async fn try_every_route(site: &Site, thief: &User, check: impl Fn(&str)) {
     let settings = site.root.read("/v1/kitchen/settings").await;
-    for (method, route, _) in RULES.into_iter().filter(|(method, ..)| *method != "GET") {
+    for &(method, route, _) in RULES.iter().filter(|(method, ..)| *method != "GET") {
         let id = if route.starts_with("/v1/devices") { "a1" } else { id_in(route) };
         let sent = if route == EXCHANGE { exchange("v", json!(1)) } else { body(method, route, &settings) };
         // Skip the routes that take the robot out of service. Without the robot, nothing could move anyway, so the check would prove
@@ -98,7 +98,8 @@ async fn stolen_token_cannot_add_token_or_replica() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn backup_contains_no_usable_token() {
     let (site, thief) = steal(Role::Admin).await;
-    let backup = thief.ask("GET", "/v1/cluster/backup", Value::Null).await.text;
+    assert!(thief.ask("GET", "/v1/cluster/backup", Value::Null).await.text.starts_with("age-encryption.org/"));
+    let backup = String::from_utf8_lossy(&site.node().back_up(Vec::new()).unwrap()).into_owned();
     let stored = String::from(hash(&thief.token));
     assert!(backup.contains(&stored), "the test must be able to read the backup");
     for secret in [&thief.token, &site.root.token, &hash(&site.root.token).into()] {

@@ -75,8 +75,9 @@ async fn secret_is_shown_once_and_shop_webhook_covers_only_its_own_orders() {
     assert_eq!(site.root.ask("PUT", "/v1/webhooks/w", body).await.expect(StatusCode::OK)["secret"], Value::Null);
     assert_eq!(admin.read("/v1/webhooks").await["items"][0]["secret"], Value::Null);
     assert!(!admin.read("/v1/audit").await.to_string().contains("private-path"));
-    admin.ask("GET", "/v1/cluster/backup", Value::Null).await.problem(403, "forbidden");
-    assert_eq!(site.root.ask("GET", "/v1/cluster/backup", Value::Null).await.status, StatusCode::OK);
+    let backup = admin.ask("GET", "/v1/cluster/backup", Value::Null).await;
+    assert!(backup.status == StatusCode::OK && !backup.text.contains("private-path"));
+    admin.ask("GET", "/v1/cluster/recovery-key", Value::Null).await.problem(403, "forbidden");
 
     for (user, path) in [(&shop, "/v1/orders/own"), (&admin, "/v1/orders/other")] {
         user.ask("PUT", path, json!({ "items": ["margherita"] })).await.expect(StatusCode::CREATED);

@@ -3,6 +3,7 @@
 import http.server
 import json
 import re
+import socket
 import ssl
 
 from brigade import ApiError, Kitchen, Order, Quote
@@ -43,6 +44,14 @@ class Api(Case):
         self.assertEqual(len(self.get("orders")["items"]), 1)
         self.assertEqual(self.connect_through_lossy_proxy().cancel_order("table-1", "guest left")["status"], "CANCELLED")
         self.assertRaises(ConnectionError, self.connect_through_lossy_proxy().request, "POST", "/v1/kitchen/drain", {})
+
+    def test_frozen_replica_is_skipped_even_by_request_that_is_not_idempotent(self):
+        self.open_kitchen()
+        # The kernel accepts connections for a frozen process, but no handshake follows.
+        with socket.create_server((HOST, 0)) as frozen:
+            kitchen = Kitchen(f"https://{HOST}:{frozen.getsockname()[1]}", self.url)
+            kitchen.request("POST", "/v1/kitchen/drain", {})
+        self.assert_problem("kitchen-draining", kitchen.place_order, "table-1", ["margherita"])
 
     def test_mistakes_raise_typed_errors(self):
         self.open_kitchen()

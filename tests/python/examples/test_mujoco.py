@@ -60,6 +60,8 @@ class Loading(unittest.TestCase):
         # This backup knows of no transfer.
         self.backup = str(self.cell.directory / "kitchen.backup")
         self.run_ctl("backup", "--out", self.backup)
+        self.key = self.cell.directory / "recovery-key"
+        self.key.write_text(self.cell.read("cluster/recovery-key")["key"])
         self.place_orders()
         self.cell.wait_until("the arm creeps", lambda: self.is_caught and self.drive.motion.rate == CREEPING_SPEED)
         self.assert_inside()
@@ -113,7 +115,8 @@ class Loading(unittest.TestCase):
         for node in NODES:
             self.cell.kill_process(f"node{node}")
             shutil.rmtree(self.cell.directory / f"node{node}")
-        self.run_ctl("restore", self.backup, "--config", str(self.cell.directory / "node1.toml"))
+        config = self.cell.directory / "node1.toml"
+        self.run_ctl("restore", self.backup, f"--config={config}", f"--recovery-key-file={self.key}")
         for node in NODES:
             self.cell.start_node(node)
         self.place_orders()

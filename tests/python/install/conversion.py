@@ -5,6 +5,7 @@ import json
 import os
 import shutil
 import struct
+import subprocess
 import tarfile
 import time
 from pathlib import Path
@@ -40,12 +41,26 @@ def read_rows(path):
     return rows
 
 
-def back_up(box, options=""):
-    """Returns the rows of this box."""
-    path = box.home / "now.backup"
-    path.unlink(missing_ok=True)
-    box.run(f"brigade ctl backup {options} --out {path}")
-    return read_rows(path)
+def back_up(boxes, options=""):
+    """Returns the paths of new backups. They begin together, so that an entry rarely falls between them."""
+    paths = [box.home / "now.backup" for box in boxes]
+    for path in paths:
+        path.unlink(missing_ok=True)
+    for process in [box.start(f"brigade ctl backup {options} --out now.backup") for box in boxes]:
+        assert process.wait() == 0, process.output
+    return paths
+
+
+def unseal(path, box):
+    """Returns a plain backup. The standard tool opens a sealed one, and reads its passphrase only from a terminal."""
+    if path.read_bytes().startswith(b"age-encryption.org/"):
+        keyboard, terminal = os.openpty()
+        os.write(keyboard, box.run("brigade ctl backup --show-key").encode())
+        words = ["age", "--decrypt", path]
+        path.write_bytes(subprocess.check_output(words, stdin=terminal, start_new_session=True))
+        for end in (keyboard, terminal):
+            os.close(end)
+    return path
 
 
 def check_rows(rows, reference, tables):
@@ -87,7 +102,7 @@ def stop_once_equal(boxes):
     kitchen.wait_until_redundant(boxes[0])
 
     def read_equal_rows():
-        first, *others = map(back_up, boxes)
+        first, *others = (read_rows(unseal(path, boxes[0])) for path in back_up(boxes))
         return all(rows == first for rows in others) and first
 
     rows = wait_for("equal rows on all nodes", read_equal_rows)
@@ -134,7 +149,8 @@ def backup_of_each_release_is_restored_whole(network):
         (box, *_), folder = unpack(network, rules)
         shutil.rmtree(box.state / "data")
         box.run(f"brigade ctl restore {folder}/kitchen.backup --config {box.state}/node.toml")
-        check_rows(back_up(box, f"--data-dir {box.state}/data"), read_rows(folder / "kitchen.backup"), b"sr")
+        rows = read_rows(*back_up([box], f"--data-dir {box.state}/data"))
+        check_rows(rows, read_rows(folder / "kitchen.backup"), b"sr")
         summary = read(box, f"verify {box.home}/now.backup")
         assert (summary["rules"], summary["open_orders"]) == (max(rules, OLDEST_RULES), 1), summary
 

@@ -44,6 +44,14 @@ def read(machine, words):
     return wait_for(f"`ctl {words}` to succeed", lambda: ask(machine, words))
 
 
+def copy_recovery_key(box):
+    """Returns the option that gives a restore the key on the recovery sheet. Rules version 11 has no key."""
+    key = re.search(r"Recovery key: (.*)", box.run("brigade recovery-sheet"))
+    path = box.network.folder / "recovery-key"
+    path.write_text(key[1] if key else "")
+    return f"--recovery-key-file {path}"
+
+
 def invite(machine, words):
     return read(machine, f"invite {words}")["code"]
 

@@ -44,6 +44,11 @@ def pack_last_release(folder):
     for unit in tree.rglob("*.service"):
         shown = ["git", "-C", kitchen.DOCS, "show", f"{os.environ['MONTH_OLD_COMMIT']}:cluster/{unit.name}"]
         unit.write_bytes(subprocess.run(shown, check=True, capture_output=True).stdout)
+    version = subprocess.check_output([tree / "usr/bin/brigade", "--version"], text=True).split()[1]
+    control = tree / "DEBIAN/control"
+    control.write_text(re.sub(r"(?m)^Version: [^-\n]+", f"Version: {version}", control.read_text()))
+    for newer in ("DEBIAN/preinst", "usr/lib/brigade/launch"):
+        (tree / newer).unlink()
     subprocess.run(["dpkg-deb", "-Znone", "--build", tree, f"{tree}.deb"], check=True, capture_output=True)
     return f"{tree}.deb"
 
@@ -58,6 +63,7 @@ class Month:
         (network.mount_disk(network.folder / "shared") / "elsewhere").mkdir()
         for path in ("shared", "shared/elsewhere"):
             (network.folder / path).chmod(0o777)
+        self.key_option = ""
         self.last_release = pack_last_release(network.folder)
 
     def add(self, name, package):
@@ -79,6 +85,7 @@ class Month:
         lines = re.findall(r"^ *(\w+)\$ (.*)$", read_section(page, heading), re.MULTILINE)
         for name, command in lines:
             kind = "node" if "TOKEN" in command else "device" if " robot " in command else "backend"
+            command = re.sub("restore kitchen.backup", rf"\g<0> {self.key_option}", command)
             command = re.sub("TOKEN|CODE", lambda _, kind=kind: find_code(kind, self.printed), command)
             self.printed += self.type_command(
                 self.network.machines[names.get(name, name)], command.replace("NAME:BUCKET", PLACE)
@@ -204,6 +211,10 @@ def live_through_a_month(network):
     assert "refuses the old ones" in month.printed and "was offline" not in month.printed, month.printed
     month.check_doctors([*boxes, devices[0]])
 
+    sheet = box.run("brigade recovery-sheet")
+    (month.network.folder / "shared/key").write_text(re.search(r"Recovery key: (.*)", sheet)[1])
+    month.key_option = "--recovery-key-file /srv/shared/key"
+    box.run("brigade ctl backup --copy")
     for burnt in boxes:
         burnt.stop()
     restore_after_fire(month, devices)
@@ -215,9 +226,7 @@ def restore_after_fire(month, devices):
         month.type_section("operate/backups.md", "Copy the backups to another place", box1="new1")
         rclone = "rclone --config /var/lib/brigade/rclone.conf"
         name = max(name for name in box.run(f"{rclone} lsf safe:").split() if time.strftime("-%Y%m") in name)
-        assert not any(
-            b"main-street" in path.read_bytes() for path in (month.network.folder / "shared/elsewhere").iterdir()
-        )
+        assert b"main-street" not in (month.network.folder / "shared/elsewhere" / name).read_bytes()
         box.run(f"{rclone} copyto safe:{name} kitchen.backup")
         month.type_section("operate/recovery.md", "After a fire", box4="new1", box5="new2", box6="new3")
         (question,) = (one for one in read(box, "incidents list")["items"] if one["kind"] == "menu_restored")

@@ -47,6 +47,7 @@ class Premises:
         self.shop = Shop(self.office)
         self.shop.ca = self.trust_office()
         self.recovery_key = re.search(r"Recovery key: (.*)", self.office.run("brigade recovery-sheet"))[1]
+        self.key_option = kitchen.copy_recovery_key(box)
         self.move_phone("/opening")
         return self
 
@@ -104,7 +105,7 @@ class Premises:
 
         def rehearse():
             copy = find_newest(self.storage / "kitchen")
-            result = copy and kitchen.ask(box, f"restore {copy} --rehearse")
+            result = copy and kitchen.ask(box, f"restore {copy} --rehearse {self.key_option}")
             return result and sorted(result["dishes"]) == menu and copy
 
         return wait_for("a copy with the present menu", rehearse)

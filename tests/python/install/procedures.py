@@ -41,7 +41,9 @@ def restore_kitchen(site, _draw):
         machine.stop()
     (box,) = site.boxes = [site.add_machine("box")]
     shutil.copy(find_newest(site.storage / "kitchen"), box.home / "kitchen.backup")
-    token = find_code("node", box.serve("brigade init main-street --restore kitchen.backup --keep-copy-command").output)
+    command = f"brigade init main-street --restore kitchen.backup --keep-copy-command {site.key_option}"
+    token = find_code("node", box.serve(command).output)
+    read(box, "tokens keep --all")
     for _ in range(2):
         site.add_box(f"{token} --keep-copy-command")
     for question in read(box, "incidents list")["items"]:
@@ -61,6 +63,7 @@ def replace_backend(site, _draw):
     (office.home / "key").write_text(site.recovery_key)
     office.run("brigade backend restore backend.backup --rehearse --recovery-key-file key")
     office.serve(command)
+    office.run("brigade backend keep --all")
 
 
 PROCEDURES = [replace_node, rotate_keys, change_router, upgrade, restore_kitchen, replace_backend]

@@ -4,6 +4,7 @@ import re
 import shutil
 import subprocess
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import kitchen
@@ -13,8 +14,15 @@ from month import PACKAGE, PHONE, ROBOT_PACKAGE, Month
 from options import POLL, read_key
 from owner import ALLOW
 
-# It passes the checks, and then stops its service for good.
-BROKEN = '#!/bin/sh\ncase "$*" in "controller --config"*) exit 2 ;; esac\nexec /usr/lib/brigade/program "$@"\n'
+# Each passes the checks, and then does this when it is to run a node.
+FAULTS = {
+    "exits": "exit 2",
+    "hangs": "exec sleep infinity",
+    "cannot-lead": """(until /usr/lib/brigade/program ctl --json cluster status |
+        python3 -c 'import json, sys; it = json.load(sys.stdin); sys.exit(it["leader"] != it["seen_by"])'
+        do sleep 1; done 2>/dev/null; kill -KILL $$) &""",
+}
+BROKEN = '#!/bin/sh\ncase "$*" in "controller --config"*) {}\n;; esac\nexec /usr/lib/brigade/program "$@"\n'
 
 
 def pack_variant(folder, name, change):
@@ -26,9 +34,12 @@ def pack_variant(folder, name, change):
     return f"{tree}.deb"
 
 
-def break_program(path):
-    shutil.copy(path, path.parents[1] / "lib/brigade/program")
-    path.write_text(BROKEN)
+def pack_broken(folder, fault):
+    def break_program(path):
+        shutil.copy(path, path.parents[1] / "lib/brigade/program")
+        path.write_text(BROKEN.format(FAULTS[fault]))
+
+    return pack_variant(folder, fault, break_program)
 
 
 def renew_program(path):
@@ -42,6 +53,13 @@ def install_at_once(boxes, package):
         assert process.wait() == 0, process.output
 
 
+def cut_power(boxes):
+    for box in boxes:
+        box.stop()
+    for box in boxes:
+        box.boot()
+
+
 def count_self_restarts(box):
     return box.run("journalctl --quiet --unit brigade").count("restarts with its new program")
 
@@ -53,7 +71,7 @@ class Office:
         self.machine, self.path = machine, machine.root / "etc/brigade/backend.toml"
         self.url, self.token = f"https://{machine.address}:8443", read_key(self.path, "operator_token")
         self.ca = machine.root / "var/lib/brigade-backend/keys/ca.pem"
-        self.orders, self.is_closed = 0, threading.Event()
+        self.orders, self.longest_s, self.is_closed = 0, 0, threading.Event()
 
     def ask(self, path, body=None, method=None):
         def attempt():
@@ -79,10 +97,11 @@ class Office:
     def keep_ordering(self):
         while not self.is_closed.wait(1):
             path = f"/v1/orders/order-{self.orders}"
+            began = time.monotonic()
             self.ask(path, {"items": ["margherita"]}, "PUT")
             wait_for(path, lambda path=path: self.ask(path)["status"] in ("READY", "FAILED", "CANCELLED"))
             assert self.ask(path)["status"] == "READY", self.ask(path)
-            self.orders += 1
+            self.orders, self.longest_s = self.orders + 1, max(self.longest_s, time.monotonic() - began)
 
     def wait_for_an_order(self, ordering):
         before = self.orders
@@ -133,27 +152,22 @@ def upgrade_by_hand(boxes, office):
 
 
 def survive_broken_package(month, boxes, office):
-    install_at_once(boxes, pack_variant(month.network.folder, "broken", break_program))
-    wait_for("waiting programs", lambda: sum("installed" in node for node in office.read_health()["nodes"]) >= 2)
-    wait_for("a node's restart", lambda: any(node["state"] == "down" for node in office.read_health()["nodes"]))
-    wait_for("the cure", lambda: any("Install the older package" in text for *_, text in month.phone.messages))
+    wait_for("the end of the trial", lambda: office.read_health().get("finishable_rules"))
+    install_at_once(boxes, pack_broken(month.network.folder, "exits"))
+    wait_for("the alert", lambda: any("runs its previous program" in text for *_, text in month.phone.messages))
     assert sorted(map(count_self_restarts, boxes)) == [0, 0, 1]
     assert "not ready" in office.type_command("upgrade finish --group north")
     install_at_once(boxes, PACKAGE)
     office.wait_for_causes("unfinished.rules_12")
-    assert sorted(map(count_self_restarts, boxes)) == [0, 0, 1], "the others run this program already"
+    assert sorted(map(count_self_restarts, boxes)) == [0, 0, 1], "all run this program already"
 
 
 def survive_power_cut(month, boxes):
-    before, leader = {box: count_self_restarts(box) for box in boxes}, kitchen.find_leader(boxes)
+    before = {box: count_self_restarts(box) for box in boxes}
     install_at_once(boxes, pack_variant(month.network.folder, "good", renew_program))
     for count in (1, 2):
         wait_for("a restart", lambda n=count: sum(count_self_restarts(box) - before[box] for box in boxes) == n)
-    assert count_self_restarts(leader) == before[leader]
-    for box in boxes:
-        box.stop()
-    for box in boxes:
-        box.boot()
+    cut_power(boxes)
 
 
 def finish_from_head_office(month, boxes, office):
@@ -168,25 +182,32 @@ def finish_from_head_office(month, boxes, office):
     assert "Restored" in old.serve("brigade init main-street --restore kept.backup --address 127.0.0.1").output
 
 
-def upgrade_polled_kitchen(network):
-    month = Month(network)
-    boxes, office = open_polled_kitchen(month)
+def cook_through(network, month, office, steps):
+    """Takes the steps while a shop keeps ordering."""
     with ThreadPoolExecutor() as pool:
         ordering = pool.submit(office.keep_ordering)
         try:
-            for name, step in [
-                ("the last release", lambda: None),
-                ("the upgrade by hand", lambda: upgrade_by_hand(boxes, office)),
-                ("the broken package", lambda: survive_broken_package(month, boxes, office)),
-                ("the power cut", lambda: survive_power_cut(month, boxes)),
-                ("the switch", lambda: finish_from_head_office(month, boxes, office)),
-            ]:
+            for name, step in steps:
+                office.longest_s = 0
                 step()
                 office.wait_for_an_order(ordering)
-                print(f"after {name}: {office.orders} orders", flush=True)
+                print(f"after {name}: {office.orders} orders, the slowest in {office.longest_s:.1f} s", flush=True)
         finally:
             office.is_closed.set()
     ordering.result()
     shutil.copy(network.folder / "shared/motions", network.folder)
     kitchen.check_motions(network, office.orders)
     print(*(text for *_, text in month.phone.messages), sep="\n")
+
+
+def upgrade_polled_kitchen(network):
+    month = Month(network)
+    boxes, office = open_polled_kitchen(month)
+    steps = [
+        ("the last release", lambda: None),
+        ("the upgrade by hand", lambda: upgrade_by_hand(boxes, office)),
+        ("the broken package", lambda: survive_broken_package(month, boxes, office)),
+        ("the power cut", lambda: survive_power_cut(month, boxes)),
+        ("the switch", lambda: finish_from_head_office(month, boxes, office)),
+    ]
+    cook_through(network, month, office, steps)

@@ -51,6 +51,30 @@ def invite_screen(admin):
     return link
 
 
+def end_access(admin, screen):
+    """No further link for the screen replaces the admin's sign-in, or outlives the screen's access."""
+    cancelled = invite_screen(admin)
+    admin.get_by_role("button", name=f"Cancel link: {NAME}").click()
+    admin.click("#dialog button.danger")
+    expect(admin.get_by_role("button", name=f"Cancel link: {NAME}")).to_have_count(0)
+    unused = invite_screen(admin)
+    second_tab = admin.context.new_page()
+    second_tab.goto(unused)
+    second_tab.get_by_role("button", name="Stay ").click()
+    wait_for(second_tab, IS_LIVE)
+    second_tab.close()
+
+    expect(screen.locator("#wall")).not_to_be_empty()
+    admin.get_by_role("button", name=f"End access: {NAME}").click()
+    admin.click("#dialog button.danger")
+    expect(screen.locator("#door")).to_be_visible()
+    expect(screen.locator("#wall")).to_be_empty()
+    for link in (cancelled, unused):
+        screen.goto("about:blank")
+        screen.goto(link)
+        expect(screen.locator("#door")).to_contain_text("This sign-in link has expired")
+
+
 def disable_ipv6():
     """Chromium aborts its requests when an interface gets an address, as each new one would with IPv6."""
     for scope in ("all", "default"):
@@ -122,9 +146,7 @@ def screen_stays_signed_in_until_it_is_revoked(network):
         shoot(screen, "wall-after-replacement")
 
         wait_for(admin, IS_LIVE)
-        admin.get_by_role("button", name=f"End access: {NAME}").click()
-        admin.click("#dialog button.danger")
-        expect(screen.locator("#door")).to_be_visible()
+        end_access(admin, screen)
     # The other boxes refuse the page of the replaced one, until it has moved.
     assert [fault for fault in faults if "CORS" not in fault] == []
 

@@ -36,6 +36,7 @@ def roll_out(network, boxes):
     while waiting := [box for box in boxes if box not in order]:
         (box,) = wait_for("the next restart", lambda: list(filter(runs_installed_program, waiting)))
         order.append(box)
+        assert len(order) != 2 or kitchen.find_leader(boxes) is order[0], "the first node has not led"
     wait_for("the end of the last turn", lambda: read(boxes[0], "upgrade")["turn"] is None)
     return order
 
@@ -65,7 +66,7 @@ def nodes_check_a_new_program_and_restart_in_turn(network):
     kitchen.restart(second).wait_for_output("Running in the foreground")
 
     leader = kitchen.find_leader(boxes)
-    assert roll_out(network, boxes)[-1] is leader
+    assert roll_out(network, boxes)[0] is not leader
 
 
 def postponement_outlives_its_node_and_ends_with_a_kept_backup(network):
@@ -77,7 +78,6 @@ def postponement_outlives_its_node_and_ends_with_a_kept_backup(network):
         kitchen.restart(box).wait_for_output("Running in the foreground")
     for box in (lost, *boxes):
         wait_for("the reminder", lambda box=box: "unfinished.rules_12" in list_causes(box))
-        assert "old_rules" not in list_causes(box)
     wait_for("the reason", lambda: "node 1 has rules_max" in boxes[0].fail("brigade ctl upgrade finish"))
     lost.destroy()
     for process in [kitchen.restart(box) for box in boxes]:

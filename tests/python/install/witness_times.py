@@ -75,9 +75,10 @@ def measure(network):
     witness.serve(f"brigade join {kitchen.invite(boxes[0], 'node')} --witness")
     kitchen.wait_until_redundant(boxes[0])
     time_orders("two boxes and a witness", kitchen.find_leader(boxes))
-    witness.set_connected(False)
-    time_orders("two boxes, witness cut off", kitchen.find_leader(boxes))
-    witness.set_connected(True)
     kitchen.pair_devices(network, boxes[0])
     for what, is_silent in [("killed", False), ("silent", True)]:
         report(f"leading box {what}", [time_failover(network, boxes, is_silent) for _ in range(TRIALS)])
+    # This comes last, because a witness that has missed beats waits longer in the next failovers.
+    kitchen.wait_until_redundant(boxes[0])
+    witness.set_connected(False)
+    time_orders("two boxes, witness cut off", kitchen.find_leader(boxes))

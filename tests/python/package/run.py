@@ -17,6 +17,7 @@ from engine import install, run
 from images import mirror
 
 # Maximum exposure level in the report from `systemd-analyze security`, in tenths.
+LAUNCH = "/usr/lib/brigade/launch"
 EXPOSURE_MAX = 20
 NODE = """kitchen = "k1"
 node = 1
@@ -67,9 +68,9 @@ class Machine:
 
 
 def command(machine, unit, key):
-    """Returns a command line from a systemd unit."""
+    """Returns a command line from a systemd unit, without the script that needs systemd."""
     with open(machine.path(f"/usr/lib/systemd/system/{unit}")) as file:
-        return next(line.split("=", 1)[1].split() for line in file if line.startswith(f"{key}="))
+        return next(line.split("=", 1)[1].removeprefix(LAUNCH).split() for line in file if line.startswith(f"{key}="))
 
 
 def units(machine):

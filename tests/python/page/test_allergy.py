@@ -90,7 +90,10 @@ def test_nut_allergy_goes_from_counter_to_label(kitchen, visit, new_page):
     for text in ["ALLERGY: nuts", "Roma", "Basil", "gluten (wheat), milk", "<b>severe</b>", "ovens are shared"]:
         expect(guest.locator("main")).to_contain_text(text)
     look(guest, "guest")
-    for view in ["whole", "wall", "tablet"]:
+    show(page, "wall")
+    expect(page.locator("#wall article[data-tone=good]").first).to_be_visible()
+    expect(page.locator("#wall")).not_to_contain_text(re.compile("ALLERGY|severe"))
+    for view in ["whole", "tablet"]:
         show(page, view)
         expect(page.locator("article[data-tone=good] .allergy-band:visible")).to_have_text("ALLERGY: nuts")
         look(page, f"ticket-{view}")
@@ -207,6 +210,7 @@ def test_late_allergy_stops_hand_out_until_remake(kitchen, visit):
     expect(ticket).to_have_count(0)
     show(page, "wall")
     expect(page.locator(".wall-ready .bad")).to_contain_text("Don't hand out")
+    expect(page.locator("#wall")).not_to_contain_text(re.compile("severe|napkins|contains nuts"))
     expect(page.locator(".wall-tickets [data-tone=good]", has_text="Roma")).to_have_count(0)
     for view in ["wall", "whole", "tablet"]:
         show(page, view)

@@ -69,14 +69,16 @@ def check_ticket(page, language, number, titles, name):
     choices = [texts["item.without"].format(name="Rote Zwiebeln"), texts["item.left"].format(name="Walnüsse")]
     band = texts["ticket.allergy"].format(allergens=texts["allergen.sesame"])
     wanted = [f"#{number}", band, *titles, "Groß", *choices, "well done", NOTE]
+    # Guests can read the wall.
+    hidden = [band, "well done", NOTE] if name == "wall" else []
     for width, height in [PHONE, TABLET]:
         page.set_viewport_size({"width": width, "height": height})
         wait_for_redraw(page)
         # Nobody can scroll a screen on the wall.
         ticket = page.locator(":is(.face, .card, #pizza):has(.ticket-body):visible")
         shown = ticket.evaluate(READ_VISIBLE_WORDS, name == "wall" and width > 1000)
-        missing = [part for part in wanted if part not in shown]
-        assert (missing, shown.count(allergens)) == ([], len(titles)), f"{name} at {width} px shows {shown}"
+        wrong = [part for part in wanted if (part in shown) == (part in hidden)]
+        assert (wrong, shown.count(allergens)) == ([], len(titles)), f"{name} at {width} px shows {shown}"
     inspect(page, f"ticket-{name}-{language}", sizes=(PHONE, TABLET), schemes=("light",), is_whole=True)
 
 

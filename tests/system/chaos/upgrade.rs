@@ -54,7 +54,11 @@ fn rolling_upgrade_activates_new_rules_version_without_losing_orders() {
     }
     kitchen.upgrade(leader);
     kitchen.order(1);
-    kitchen.wait_until("the newest rules version is active", |d| rules_version(d) == u64::from(Rules::NEWEST.0));
+    assert_eq!(rules_version(&kitchen), u64::from(RELEASED), "the rules version changed without a decision");
+    kitchen.wait_until("the newest rules version is active", |d| {
+        d.send(Method::POST, d.leader(), "/v1/upgrade/finish", &json!({}));
+        rules_version(d) == u64::from(Rules::NEWEST.0)
+    });
     kitchen.wait_until("the new request is supported", |d| send_new_request(d).1 == "unknown-incident");
     kitchen.order(1);
     // The new rules version is part of the replicated state, so it stays active no matter which node takes charge.

@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 use brigade::cli::local::Backend;
 use brigade_testkit::link::Link;
 use brigade_testkit::postgres_server::{Server, url_at};
+use brigade_testkit::process::{brigade, run};
 
 use crate::fleet::changes::retry;
 use crate::fleet::harness::{Fleet, Plan};
@@ -60,7 +61,12 @@ async fn postgres_faults_lose_no_order_and_ordering_resumes() {
 
     println!("An older database is restored");
     primary.dump(&dir.path().join("dump"));
-    order_and_lose(&mut fleet, || primary.restore(&dir.path().join("dump"))).await;
+    order_and_lose(&mut fleet, || {
+        primary.restore(&dir.path().join("dump"));
+        let keep = ["backend", "--database", &url_at(link.port), "keep", "--all"];
+        assert_eq!(run(brigade(&keep)).code(), 0);
+    })
+    .await;
 
     println!("Connections die silently");
     fleet.order(4, 4).await;

@@ -34,6 +34,10 @@ pub struct Plan {
     pub serverless: bool,
     /// Further environment variables for the backend.
     pub settings: &'static [(&'static str, &'static str)],
+    /// Whether the kitchens require tokens even if they are not polled.
+    pub is_closed: bool,
+    /// Changes the configuration of each node.
+    pub configure_node: fn(&mut toml::Table),
 }
 
 impl Plan {
@@ -47,6 +51,8 @@ impl Plan {
             database: None,
             serverless: false,
             settings: &[],
+            is_closed: false,
+            configure_node: |_| {},
         }
     }
 }
@@ -110,9 +116,14 @@ impl Fleet {
             let config = backend_config(&plan, &backend, &name, &link).await;
             links.push(link);
             let (keep, config) = (Some(dir.path().join(&name)), Some(config));
-            let (speed, name, closed) = (plan.speed, name.clone(), plan.polled);
+            let (speed, name, closed) = (plan.speed, name.clone(), plan.polled || plan.is_closed);
             let site = SitePlan { speed, keep, name: name.clone(), backend: config, closed, ..SitePlan::default() };
             let site = Site::prepare_files(&site).expect("the kitchen's files can be written");
+            for path in site.nodes().map(|node| site.node_config(node)) {
+                let mut config = std::fs::read_to_string(&path).unwrap().parse().unwrap();
+                (plan.configure_node)(&mut config);
+                std::fs::write(path, config.to_string()).unwrap();
+            }
             let processes = Processes::start(&site).expect("the kitchen can be started");
             let client = site.client();
             kitchens.push(Kitchen { name, site, client, processes, cook: Cook::default() });
@@ -134,6 +145,11 @@ impl Fleet {
         fleet.wait_for_quotes().await;
         fleet.menu = fleet.backend.menu().await.expect("the backend has a menu");
         fleet
+    }
+
+    /// Returns the directory with the files and the logs of all processes.
+    pub fn dir(&self) -> &std::path::Path {
+        self.dir.path()
     }
 
     /// Waits until every kitchen has reported its quotes. The backend assigns orders only to kitchens with quotes.

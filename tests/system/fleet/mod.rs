@@ -6,14 +6,18 @@
 //! each pizza was packed.
 
 mod allergies;
+mod api;
 mod changes;
 mod database;
+mod erasure;
 mod guests;
 mod harness;
+mod healing;
 mod hidden_truth;
 mod killed;
 mod menus;
 mod pickup;
+mod scene;
 mod serverless;
 mod stalls;
 mod upgrade;

@@ -82,7 +82,7 @@ async fn upgrade_from_last_release_loses_and_repeats_nothing() {
         restart_node(&mut fleet, node);
         fleet.order(ORDERS_PER_STEP, 2).await;
         let cluster = wait_for_cluster(&mut fleet, "the upgraded node", |c| count_upgraded(c) == node as usize).await;
-        assert!(node == 3 || cluster["rules"] == before["rules"], "the rules version changed too early: {cluster}");
+        assert!(cluster["rules"] == before["rules"], "the rules version changed too early: {cluster}");
         // Old and new nodes must elect a leader together. The killed node returns with the program that it had.
         let leader = cluster["seen_by"].as_u64().expect("the response names its node");
         install(if leader <= node { NEW } else { &old }, &installed);
@@ -93,6 +93,9 @@ async fn upgrade_from_last_release_loses_and_repeats_nothing() {
         }
         wait_for_cluster(&mut fleet, "the killed node", |cluster| count_upgraded(cluster) == node as usize).await;
     }
+    let api = super::api::Api::new(&fleet.kitchens[0].site.apis()[0], "");
+    let finish = async || api.try_send(reqwest::Method::POST, "/v1/upgrade/finish", &Value::Null).await.0 == 200;
+    super::changes::retry("the decision", finish).await;
     wait_for_cluster(&mut fleet, "the newest rules version", |cluster| cluster["rules"] == Rules::NEWEST.0).await;
     fleet.wait_until_all_closed().await;
     fleet.close().await.assert_sound(8 * ORDERS_PER_STEP);

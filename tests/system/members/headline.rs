@@ -7,6 +7,11 @@ impl Site {
         self.get(node, "/v1/headline")["text"].as_str().unwrap_or_default().to_owned()
     }
 
+    pub(super) fn finish_upgrade(&self) {
+        wait_for("the decision", || (self.ctl(&["upgrade", "finish", "--yes"]).code() == 0).then_some(()));
+        wait_for("the switch", || (self.get(3, "/v1/cluster")["rules"] == 12).then_some(()));
+    }
+
     pub(super) fn wait_for_headline(&self, node: u64, words: &str) {
         let mut last = None;
         wait_for(&format!("node {node} to say {words:?}"), || {
@@ -54,7 +59,7 @@ fn replica_without_majority_reports_election_first_and_names_no_dead_leader() {
 }
 
 #[test]
-fn kitchen_held_on_old_rules_names_member_until_it_is_upgraded() {
+fn kitchen_keeps_old_rules_and_reminds_of_them_until_upgrade_is_finished() {
     let mut site = Site::without_devices(3, None);
     let old = brigade_kitchen::Rules::NEWEST.0 - 1;
     // Start afresh with the old rules. Then upgrade every node but node 3, which stays down.
@@ -71,12 +76,7 @@ fn kitchen_held_on_old_rules_names_member_until_it_is_upgraded() {
         site.cluster.node(node).environment.clear();
         site.cluster.start(&[node]);
     }
-    for node in [1, 2] {
-        site.wait_for_headline(node, "old rules because of control computer 3");
-        site.wait_for_warning(node, "because node 3 has not reported");
-    }
     site.cluster.start(&[3]);
-    // A deliberate postponement is only a reminder, also on the node that has it.
     for node in ALL {
         site.wait_for_warning(node, "These protections are waiting");
         site.wait_for_headline(node, "All well");
@@ -84,7 +84,9 @@ fn kitchen_held_on_old_rules_names_member_until_it_is_upgraded() {
     site.cluster.kill(3);
     site.cluster.node(3).environment.clear();
     site.cluster.start(&[3]);
-    site.wait_for_headline(1, "All well");
+    wait_for("nothing but a decision", || site.get(1, "/v1/upgrade")["finish_waits_for"].is_null().then_some(()));
+    assert_eq!(site.get(1, "/v1/cluster")["rules"], old);
+    site.finish_upgrade();
 }
 
 #[test]

@@ -152,7 +152,7 @@ fn most_files_decide_until_the_rules_switch() {
     site.wait_for_value("site.time_zone", &json!("Asia/Tokyo"));
     site.edit_file(1, &[zone]);
     site.edit_file(3, &[]);
-    wait_for("the switch", || (site.get(3, "/v1/cluster")["rules"] == 12).then_some(()));
+    site.finish_upgrade();
     site.edit_file(1, &[]);
     site.edit_file(2, &[]);
     site.give_lead(3);

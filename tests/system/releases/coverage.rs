@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use brigade_kitchen::orders::guests::GuestChange;
 use brigade_kitchen::state::rows;
 use brigade_kitchen::state::rows::{InMemory, decode};
 use brigade_kitchen::{Applied, Command, Entry, Kitchen, Meta, Question, Reply, Rules};
@@ -49,6 +50,15 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
         "ALL_CLEAR" => after.devices().any(|it| it.awaits_all_clear && !it.facts.kind.is_robot()),
         "STOPPING_LOCKS" => after.devices().any(|robot| robot.is_held_by_lock),
         "STORED_SETTINGS" => !after.enrolment().list_stored_settings().is_empty(),
+        "ERASURES" => {
+            matches!(&entry.command, Command::ChangeGuests(GuestChange::EraseTraces { .. }))
+                && !applied.archive.is_empty()
+        }
+        "SEALED_BACKUPS" => after.enrolment().recovery_key().is_some(),
+        "HEALED_RESTORES" => {
+            matches!(&entry.command, Command::TakeAssignment(order) if order.ready_age_ms.is_some())
+                && matches!(applied.reply, Reply::Placed { .. })
+        }
         _ => panic!("describe the effect of Rules::{rule} here, and add it to the script"),
     }
 }

@@ -45,8 +45,9 @@ fn cook_in_directory_of(release: &Path) {
     });
     let records = kitchen.get("/v1/food-safety").body;
     assert!(records["items"].as_array().is_some_and(|items| items.len() >= 6), "{records}");
-    let rules = kitchen.get("/v1/cluster").body["rules"].clone();
-    assert_eq!(rules, Rules::NEWEST.0, "a single node must switch to the newest rules version");
+    wait_for("the switch", || {
+        (kitchen.post("/v1/upgrade/finish", "{}").body["rules"] == Rules::NEWEST.0).then_some(())
+    });
     let version = release.file_name().and_then(|name| name.to_str()?.parse().ok()).map(Rules).expect("it is a number");
     let list_names = |dir: &Path| Vec::from_iter(dir.read_dir().expect("it exists").flatten().map(|it| it.file_name()));
     let copies = list_names(&data).into_iter().filter(|name| name.to_string_lossy().starts_with("rules"));

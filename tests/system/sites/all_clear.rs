@@ -18,7 +18,7 @@ fn older_question_about_arms_does_not_hide_allergy_conflict() {
     put_cake(&["gluten", "milk"]);
     wait_for("both questions in the headline", || {
         let messages = kitchen.get("/v1/headline").body["messages"].to_string();
-        (messages.contains("question.all_clear") && messages.contains("question.allergy_conflict")).then_some(())
+        (messages.contains("question.all_clear") && messages.contains("question.stop_order")).then_some(())
     });
     let questions = kitchen.get("/v1/incidents?open=true").body;
     let question = questions["items"].as_array().unwrap().iter().find(|it| it["kind"] == "all_clear").unwrap();

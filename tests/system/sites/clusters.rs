@@ -143,10 +143,12 @@ fn restored_backup_does_not_take_devices_from_running_original() {
     let mut copy = Kitchen::open();
     copy.wipe();
     (copy.node.broker, copy.node.embedded_broker) = (production.node.broker.clone(), None);
-    let [backup, config] =
-        [copy.dir.path().join("backup"), copy.node.write("node.toml")].map(|path| path.display().to_string());
+    let [backup, key, config] =
+        [copy.dir.path().join("backup"), copy.dir.path().join("key"), copy.node.write("node.toml")]
+            .map(|path| path.display().to_string());
+    std::fs::write(&key, production.ctl(&["backup", "--show-key"])).unwrap();
     production.ctl(&["backup", "--out", &backup]);
-    copy.ctl(&["restore", &backup, "--config", &config]);
+    copy.ctl(&["restore", &backup, "--config", &config, "--recovery-key-file", &key]);
     copy.restart();
     copy.wait_for_incident("instructs no devices");
     production.cook("dinner");

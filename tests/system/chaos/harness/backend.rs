@@ -102,6 +102,7 @@ impl Backend {
             ready_wall: None,
             late_ms: None,
             is_restored: false,
+            sale: Default::default(),
             receipt: String::new(),
         });
     }

@@ -61,8 +61,9 @@ fn distant_nodes_elect_leader_and_keep_cooking() {
         let kind = Kind::DelayBetweenBoxes { ms: 160 };
         let delay = Fault { kind, target: Target::All, span_ms: 0..40_000 };
         let kill = Fault { kind: Kind::Kill, target: Target::Leader, span_ms: 20_000..39_000 };
-        let outcome = cook_through(0, QUICK_RUSH, vec![delay, kill]);
+        let outcome = cook_through(super::read("SEED").unwrap_or(0), QUICK_RUSH, vec![delay, kill]);
         let pause_ms = measure_longest_pause_ms(&outcome.history, &outcome.injected[0].span_ms);
+        println!("The longest pause was {pause_ms} ms.");
         assert!(pause_ms <= 10_000, "nothing was cooked for {pause_ms} ms");
         assert_each_box_warns(&outcome, kind);
     });
