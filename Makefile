@@ -186,6 +186,7 @@ long-trials: deps ## Upgrade a kitchen on machines with systemd, go back, and tr
 	$(BUILD_TESTED) --workspace --bins
 	scripts/deb $(TARGET)/rollout $(TARGET)/debug
 	INSTALL_PATIENCE_S=400 scripts/test-month $(TARGET)/rollout $(LAST_RELEASE) trials no_program_stops_the_kitchen
+	INSTALL_PATIENCE_S=400 scripts/test-month $(TARGET)/rollout $(LAST_RELEASE) trials no_power_cut_during_a_trial_stops_the_kitchen
 
 long-robots: deps ## Pair, commission, reboot, upgrade and purge robots with the packages, on machines with systemd; needs root
 	$(BUILD_TESTED) --workspace --bins --examples

@@ -61,6 +61,8 @@ x-controller-environment: &controller-environment
   # Checking or rehearsing a backup needs more room than /tmp has.
   TMPDIR: /var/backups/brigade
 
+x-copies: &copies "${BACKUP_COPIES:-no-copies}:/copies"
+
 x-mosquitto: &mosquitto
   <<: *hardened
   image: eclipse-mosquitto:2.0.22
@@ -112,6 +114,7 @@ services:
       BRIGADE_NODE: 1
       KITCHEN_NAMES: ${KITCHEN_NAMES:-}
       SIMULATED_LINE: ${SIMULATED_LINE:-yes}
+      BACKUP_COPIES: ${BACKUP_COPIES:-}
     volumes:
       - ./cluster/compose:/etc/brigade:ro
       - site:/site
@@ -130,19 +133,19 @@ services:
     <<: *controller
     environment: { <<: *controller-environment, BRIGADE_NODE: 1 }
     ports: ["${KITCHEN_BIND:-127.0.0.1}:${PORT_CONTROLLER1:-7401}:7400"]
-    volumes: ["controller1-run:/run/brigade:ro", "controller1:/var/lib/brigade", "controller1-backups:/var/backups/brigade"]
+    volumes: ["controller1-run:/run/brigade:ro", "controller1:/var/lib/brigade", "controller1-backups:/var/backups/brigade", *copies]
 
   controller2:
     <<: *controller
     environment: { <<: *controller-environment, BRIGADE_NODE: 2 }
     ports: ["${KITCHEN_BIND:-127.0.0.1}:${PORT_CONTROLLER2:-7402}:7400"]
-    volumes: ["controller2-run:/run/brigade:ro", "controller2:/var/lib/brigade", "controller2-backups:/var/backups/brigade"]
+    volumes: ["controller2-run:/run/brigade:ro", "controller2:/var/lib/brigade", "controller2-backups:/var/backups/brigade", *copies]
 
   controller3:
     <<: *controller
     environment: { <<: *controller-environment, BRIGADE_NODE: 3 }
     ports: ["${KITCHEN_BIND:-127.0.0.1}:${PORT_CONTROLLER3:-7403}:7400"]
-    volumes: ["controller3-run:/run/brigade:ro", "controller3:/var/lib/brigade", "controller3-backups:/var/backups/brigade"]
+    volumes: ["controller3-run:/run/brigade:ro", "controller3:/var/lib/brigade", "controller3-backups:/var/backups/brigade", *copies]
 
   mosquitto1:
     <<: *mosquitto
@@ -201,6 +204,24 @@ services:
       interval: 5s
       timeout: 5s
       retries: 5
+      start_period: 60s
+
+  postgres-backups:
+    <<: *hardened
+    image: postgres:15.14-bookworm
+    user: "999:999"
+    entrypoint: [/bin/sh]
+    command: [/etc/brigade/dump-database]
+    depends_on: { registration: { condition: service_completed_successfully } }
+    networks: [database]
+    # The image gives this directory to the database's user.
+    working_dir: /var/lib/postgresql/data
+    volumes: ["./cluster/compose:/etc/brigade:ro", "postgres-run:/run/brigade:ro", "postgres-backups:/var/lib/postgresql/data"]
+    mem_limit: 256m
+    cpus: 1.0
+    healthcheck:
+      test: [CMD-SHELL, "find . -name '*.dump' -mtime -2 | grep --quiet ."]
+      interval: 15s
       start_period: 60s
 
   # Registers the kitchen and its token with the backend on every start. Registering them again changes nothing.
@@ -309,6 +330,9 @@ volumes:
   controller1-backups:
   controller2-backups:
   controller3-backups:
+  postgres-backups:
+  # Stays empty. It takes the place of the directory BACKUP_COPIES, if that variable is not set.
+  no-copies:
   postgres:
   line:
   prometheus:

@@ -98,6 +98,16 @@ fn downloaded_backup_opens_elsewhere_only_with_recovery_key() {
 }
 
 #[test]
+fn backend_names_backup_of_kitchen() {
+    let kitchen = Kitchen::open();
+    let [copy, key] = ["kitchen.backup", "key"].map(|name| kitchen.dir.path().join(name));
+    kitchen.ctl(&["backup", "--out", path_str(&copy)]);
+    fs::write(&key, kitchen.ctl(&["backup", "--show-key"])).unwrap();
+    let ended = run(brigade(&["backend", "restore", path_str(&copy), "--rehearse", "--recovery-key-file", path_str(&key)]));
+    assert!(ended.code() != 0 && ended.stderr.contains("is the backup of a kitchen"), "{}", ended.stderr);
+}
+
+#[test]
 fn offline_backup_works_after_controller_crash() {
     let mut kitchen = Kitchen::open();
     kitchen.order("taken");

@@ -61,6 +61,17 @@ impl KeyArgs {
         Ok(opened)
     }
 
+    /// Like `open`, but refuses the backup of a kitchen.
+    pub(crate) fn open_backend(&self, backup: &Path, known: impl IntoIterator<Item = RecoveryKey>) -> Result<Opened> {
+        let opened = self.open(backup, known)?;
+        anyhow::ensure!(
+            brigade_replica::backup::verify_checksums(&opened.path).is_err(),
+            "{0} is the backup of a kitchen, not of a backend: use `brigade ctl restore {0} --rehearse`",
+            backup.display()
+        );
+        Ok(opened)
+    }
+
     pub(crate) fn read(&self) -> Result<RecoveryKey> {
         let text = match &self.recovery_key_file {
             Some(path) => {

@@ -2,6 +2,7 @@
 
 import json
 import os
+import shutil
 import signal
 import socket
 import ssl
@@ -47,7 +48,11 @@ class Site:
         self.env = {**os.environ, "KITCHEN_SPEED": str(speed), "BRIGADE_IMAGE": image, "MOSQUITTOS": "0" if is_embedded else "1", "COMPOSE_HTTP_TIMEOUT": "300"}
         self.env.update({f"PORT_{name.upper()}": str(port) for name, port in self.ports.items()})
         flags = [word for profile in profiles for word in ("--profile", profile)]
-        self.words = [*compose, "--project-name", self.project, "--file", "docker-compose.yml", *flags]
+        self.plain_words = [*compose, "--project-name", self.project, "--file", "docker-compose.yml"]
+        self.words = [*self.plain_words, *flags]
+        # A copy counts only on another disk.
+        self.copies = self.env["BACKUP_COPIES"] = tempfile.mkdtemp(dir="/dev/shm")
+        os.chown(self.copies, 7300, 7300)
         self.ids, self.tls, self.alone = {}, None, threading.Lock()
 
     def __enter__(self):
@@ -58,6 +63,7 @@ class Site:
             logs = self.compose("logs", "--no-color", "--tail", "60", check=False)
             print(logs.stdout[-15000:], self.compose("ps", check=False).stdout)
         self.compose("down", "--volumes", "--timeout", "10", check=False)
+        shutil.rmtree(self.copies)
 
     def compose(self, *words, check=True):
         return run([*self.words, *words], check, env=self.env)
@@ -73,7 +79,7 @@ class Site:
 
     def services(self):
         """Returns the names of all long-running services. Leaves out Grafana if its image is not available, because it has no substitute."""
-        names = [*CONTROLLERS, *self.brokers, "postgres", "backend", *(["line"] if "line" in self.profiles else [])]
+        names = [*CONTROLLERS, *self.brokers, "postgres", "postgres-backups", "backend", *(["line"] if "line" in self.profiles else [])]
         if "monitoring" in self.profiles:
             names.append("prometheus")
             if docker("image", "inspect", GRAFANA, check=False).returncode == 0:

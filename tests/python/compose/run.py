@@ -18,8 +18,8 @@ import urllib.request
 
 from building import check_prebuilt_image, check_second_build, check_source_image
 from engine import Engine, compose, docker, run
-from images import provide
-from backups import check_backups
+from images import SUBSTITUTES, provide
+from backups import check_backups, check_dumps, check_restore
 from checks import check_access, check_sandbox, check_second_start, check_secrets
 from project import Site, wait_for
 
@@ -210,7 +210,8 @@ def main(folder, *more):
     os.makedirs(folder, exist_ok=True)
     with Engine(os.path.join(folder, "engine")) as engine:
         words = compose()
-        substitutes, made = provide(folder)
+        is_prebuilt = "PROGRAM" in os.environ
+        substitutes, made = provide(folder, [name for name in SUBSTITUTES if not (is_prebuilt and name.startswith("rust:"))])
         if substitutes:
             print("substitutes built from Debian packages:", ", ".join(substitutes))
         # Substitutes have the names of public images, so don't leave them in an engine that was already running.
@@ -220,10 +221,13 @@ def main(folder, *more):
         for profile in ["monitoring", "embedded"]:
             run([*words, "--profile", "line", "--profile", profile, "config", "--quiet"])
         with Site(words, IMAGE, SPEED, ("line", "monitoring", *more)) as site:
-            print("building the image from source; the first build takes about an hour on two cores", flush=True)
-            # Like a user's first `up`, this builds the missing image.
-            site.compose("up", "--detach", "site")
-            print(check_source_image(IMAGE), check_second_build(), check_prebuilt_image(IMAGE), sep="\n", flush=True)
+            if is_prebuilt:
+                run(["scripts/image", IMAGE])
+            else:
+                print("building the image from source; the first build takes about an hour on two cores", flush=True)
+                # Like a user's first `up`, this builds the missing image.
+                site.compose("up", "--detach", "site")
+                print(check_source_image(IMAGE), check_second_build(), check_prebuilt_image(IMAGE), sep="\n", flush=True)
             engine.enter_network()
             print(f"started: all services are healthy after {site.up():.0f} s", flush=True)
             site.read_credentials()
@@ -237,6 +241,7 @@ def main(folder, *more):
             judge(site, customers)
             print(check_backups(site), flush=True)
             restart(site, customers.accepted)
+            print(check_dumps(site, "backend-0"), check_restore(site, customers.accepted), sep="\n", flush=True)
 
 
 def judge(site, customers):

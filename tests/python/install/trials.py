@@ -47,17 +47,25 @@ def survive(boxes, package, good, has_power_cut):
     assert all(filecmp.cmp(box.state / "program/proven", box.root / "usr/bin/brigade", False) for box in boxes)
 
 
-def no_program_stops_the_kitchen(network):
+def try_programs(network, has_power_cut):
     month = Month(network)
     boxes, office = open_polled_kitchen(month)
     broken = {fault: pack_broken(network.folder, fault) for fault in FAULTS}
     steps = [
         ("the last release", lambda: None),
         ("a program that exits, on the last release", lambda: survive(boxes, broken["exits"], PACKAGE, False)),
-        ("the way back", lambda: roll_out(boxes, month.last_release)),
-        ("the upgrade, with a power cut", lambda: roll_out(boxes, PACKAGE, True)),
-        ("a program that cannot lead", lambda: survive(boxes, broken["cannot-lead"], PACKAGE, False)),
-        ("a program that hangs", lambda: survive(boxes, broken["hangs"], PACKAGE, False)),
-        ("a program that exits, with a power cut", lambda: survive(boxes, broken["exits"], PACKAGE, True)),
+        ("the way back", lambda: roll_out(boxes, month.last_release, has_power_cut)),
+        ("the upgrade", lambda: roll_out(boxes, PACKAGE, has_power_cut)),
+        ("a program that cannot lead", lambda: survive(boxes, broken["cannot-lead"], PACKAGE, has_power_cut)),
+        ("a program that hangs", lambda: survive(boxes, broken["hangs"], PACKAGE, has_power_cut)),
+        ("a program that exits", lambda: survive(boxes, broken["exits"], PACKAGE, has_power_cut)),
     ]
     cook_through(network, month, office, steps)
+
+
+def no_program_stops_the_kitchen(network):
+    try_programs(network, has_power_cut=False)
+
+
+def no_power_cut_during_a_trial_stops_the_kitchen(network):
+    try_programs(network, has_power_cut=True)

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use brigade_testkit::process::{brigade, run};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -98,4 +99,23 @@ async fn kitchen_and_backend_restore_each_others_orders_whole() {
     wait_for_status(&scene.kitchen, "served", "COLLECTED").await;
     let next = scene.kitchen.send(Method::PUT, "/v1/orders/next", json!({ "items": ["margherita"] })).await;
     assert_eq!(next["daily_number"], 1_101);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn node_without_majority_gives_backup_only_on_request() {
+    let mut scene = Scene::open().await;
+    let kitchen = &mut scene.fleet.kitchens[0];
+    for node in [2, 3] {
+        kitchen.processes.kill(node).unwrap();
+    }
+    let file = scene.office.path().join("kitchen.backup");
+    let back_up = |more: &[&str]| {
+        let mut command = brigade(&["ctl", "--api", &kitchen.site.apis()[0], "backup"]);
+        command.args(more).arg("--out").arg(&file).arg("--token-file").arg(kitchen.site.admin_token());
+        run(command)
+    };
+    let refused = back_up(&[]);
+    assert!(refused.stderr.contains("add --stale") && !file.exists(), "{}", refused.stderr);
+    let taken = back_up(&["--stale"]);
+    assert!(taken.stderr.contains("may be out of date") && file.exists(), "{}", taken.stderr);
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 use tracing::{debug, info, warn};
 
@@ -16,7 +16,7 @@ use brigade_replica::{MemberError, Peer, RaftNode};
 
 use super::{keys, logins, timers};
 use crate::config::Config;
-use crate::leader::HandOverRequest;
+use crate::leader::{HandOverRequest, request_handover};
 use crate::token::hash;
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
@@ -128,10 +128,7 @@ impl Roster {
 
     /// Lets another node lead, because a leader can't remove itself.
     async fn hand_over(&self) -> MemberError {
-        let (answer, answered) = oneshot::channel();
-        if self.handovers.send(HandOverRequest { to: None, answer }).await.is_ok() {
-            drop(answered.await);
-        }
+        drop(request_handover(&self.handovers, None).await);
         MemberError::NotLeader
     }
 

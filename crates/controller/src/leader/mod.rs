@@ -94,6 +94,16 @@ pub struct HandOverRequest {
     pub answer: oneshot::Sender<Result<NodeId, TransferError>>,
 }
 
+/// Asks the leader's task, which must stop granting start leases before another node can be elected. Returns the new leader.
+pub(crate) async fn request_handover(
+    handovers: &mpsc::Sender<HandOverRequest>,
+    to: Option<NodeId>,
+) -> Result<NodeId, TransferError> {
+    let (answer, answered) = oneshot::channel();
+    handovers.send(HandOverRequest { to, answer }).await.map_err(|_| TransferError::Stopped)?;
+    answered.await.unwrap_or(Err(TransferError::Stopped))
+}
+
 /// Retry delay after a failed attempt to take charge.
 const RETRY: Duration = Duration::from_millis(50);
 

@@ -71,7 +71,7 @@ pub(crate) fn show_key(options: &Options) -> Result<()> {
 
 pub(crate) async fn restore(options: &Options, file: &Path, key: &KeyArgs, confirm: &Confirm) -> Result<()> {
     confirm.ask(&format!("replace the database with {}", file.display()))?;
-    let plain = key.open(file, KeyDirectory::find(options).and_then(|dir| dir.read().ok()?))?;
+    let plain = key.open_backend(file, KeyDirectory::find(options).and_then(|dir| dir.read().ok()?))?;
     let kept = store::restore(options, &plain.path).await?;
     match super::recovery::is_of_other_machine(options, &plain.path).await {
         true => println!(

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, anyhow, bail};
 
 use brigade_backend::Options;
 use brigade_backend::recovery::key::KeyDirectory;
@@ -76,7 +76,10 @@ impl Args {
     async fn prepare(&self) -> Result<Progress> {
         let progress = Progress::begin(Home::choose(Server::Backend, self.placement.dir.as_deref())?, "backend", "")?;
         let prepared = match progress.home.is_configured() {
-            true if progress.record.is_complete && self.restore.is_some() => Err(describe_occupied(&progress.home)),
+            true if progress.record.is_complete && self.restore.is_some() => Err(anyhow!(
+                "{}. To start the backend that is there, repeat this command without the options for the restore",
+                describe_occupied(&progress.home)
+            )),
             true => check_same_address(&progress.home, self.placement.address.as_deref()),
             false => match &self.restore {
                 Some(file) => self.restore_files(&progress, file).await,

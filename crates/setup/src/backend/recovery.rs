@@ -30,7 +30,7 @@ pub(crate) struct Unsealed {
 
 /// Checks a backup, and opens its keys and settings.
 pub(crate) async fn open_backup(file: &Path, args: &KeyArgs) -> Result<Unsealed> {
-    open_machine(args.open(file, None)?, args).await?.map_err(|_| {
+    open_machine(args.open_backend(file, None)?, args).await?.map_err(|_| {
         anyhow!(
             "{} has no keys, because it is from a release before 0.5.0, or from a backend without its own CA: see docs/operate/backend-recovery.md",
             file.display()
@@ -56,7 +56,7 @@ pub(crate) async fn is_of_other_machine(options: &Options, backup: &Path) -> boo
 
 /// `options` are those of this machine's backend, whose `doctor` asks for a rehearsal.
 pub(crate) async fn rehearse(options: &Options, backup: &Path, args: &KeyArgs) -> Result<()> {
-    let opened = open_machine(args.open(backup, None)?, args).await?;
+    let opened = open_machine(args.open_backend(backup, None)?, args).await?;
     let scratch = create_scratch(backup)?;
     let keys = opened.as_ref().ok().map(|unsealed| describe_machine(&unsealed.machine));
     let (key, database) = match opened {

@@ -4,7 +4,6 @@
 //! only one node.
 
 use serde::{Deserialize, Serialize};
-use tokio::sync::oneshot;
 use tracing::info;
 
 use brigade_api::kitchen::upgrade::Restarts;
@@ -13,7 +12,7 @@ use brigade_kitchen::{Millis, NodeId, Reply};
 
 use super::{Obstacle, Record};
 use crate::headline::is_closed;
-use crate::leader::HandOverRequest;
+use crate::leader::request_handover;
 use crate::upgrade_record::Turn;
 use crate::upkeep::{Member, Upkeep};
 
@@ -192,10 +191,7 @@ impl Upkeep {
     async fn start_trial(&self, turn: &Turn) {
         if turn.node != self.node.node_id() && self.node.now() <= turn.since + UNUSED_MS {
             info!("Node {} takes over for the trial of its new program", turn.node);
-            let (answer, answered) = oneshot::channel();
-            if self.upgrade.handovers.send(HandOverRequest { to: Some(turn.node), answer }).await.is_ok() {
-                drop(answered.await);
-            }
+            drop(request_handover(&self.upgrade.handovers, Some(turn.node)).await);
         }
     }
 

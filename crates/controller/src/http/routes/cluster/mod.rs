@@ -13,10 +13,9 @@ use std::time::Duration;
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use tokio::sync::oneshot;
 use tokio::time::timeout;
 
-use crate::leader::HandOverRequest;
+use crate::leader::request_handover;
 use brigade_api::kitchen::membership::{JoinBody, LeaveBody, MaintenanceBody, ReplaceBody, TransferBody};
 use brigade_kitchen::enrolment::EnrolmentChange;
 use brigade_kitchen::{Act, AuditContext, Command, Kitchen, NodeId};
@@ -134,13 +133,10 @@ pub(crate) async fn transfer(
         return Ok(api.read_now(|_, _| TransferView { leader: api.node().node_id() }));
     }
     api.note(&asked, Act::Transfer { to: body.to }, None).await?;
-    // Delegate the transfer to the leader task, which must stop granting start leases before another node can be elected.
-    let (answer, answered) = oneshot::channel();
-    let sent = api.sources().handovers.send(HandOverRequest { to: body.to, answer }).await;
-    let leader = match (sent, answered.await) {
-        (Ok(()), Ok(Ok(leader))) => leader,
-        (Ok(()), Ok(Err(error))) => return Err(api.note_refusal(&asked, Act::Transfer { to: body.to }, error).await),
-        _ => return Err(TransferError::Stopped.into()),
+    let leader = match request_handover(&api.sources().handovers, body.to).await {
+        Ok(leader) => leader,
+        Err(TransferError::Stopped) => return Err(TransferError::Stopped.into()),
+        Err(error) => return Err(api.note_refusal(&asked, Act::Transfer { to: body.to }, error).await),
     };
     Ok(api.read_now(|_, _| TransferView { leader }))
 }
