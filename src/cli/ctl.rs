@@ -21,7 +21,7 @@ use brigade_ctl::output::zone;
 use brigade_ctl::reports::{events, food_safety, report};
 use brigade_ctl::{AuditArgs, Client, Out, Session, cluster, devices, escape_lines, menu, orders, with_scheme};
 use brigade_net::tls::Dialer;
-use brigade_setup::{LocalNode, backup, bundle, enrol, vouch_for_copy_command};
+use brigade_setup::{LocalBackend, LocalNode, backup, bundle, enrol, vouch_for_copy_command};
 
 pub use brigade_ctl::access::token;
 pub use brigade_ctl::{Failure, Refused};
@@ -29,7 +29,7 @@ pub use brigade_ctl::{Failure, Refused};
 /// Arguments of `brigade ctl`.
 #[derive(Clone, Debug, Args)]
 pub struct Command {
-    /// URL of a node to connect to; repeatable. [env: BRIGADE_API, separated by commas] [default: this machine's node, or http://127.0.0.1:7400]
+    /// URL of a node to connect to; repeatable. [env: BRIGADE_API, separated by commas] [default: this machine's node or backend, or http://127.0.0.1:7400]
     #[arg(long = "api", value_name = "URL", global = true, help_heading = "Connection")]
     pub api: Vec<String>,
     /// CA certificate (PEM) to trust for https. [env: BRIGADE_CA] [default: system trust store]
@@ -38,6 +38,9 @@ pub struct Command {
     /// Read the API token from this file. [env: BRIGADE_TOKEN contains the token itself]
     #[arg(long, value_name = "FILE", global = true, help_heading = "Connection")]
     pub token_file: Option<PathBuf>,
+    /// At the main backend: send the command to this kitchen.
+    #[arg(long = "kitchen", value_name = "ID", help_heading = "Connection")]
+    pub relayed_to: Option<brigade_protocol::Id>,
     /// Print JSON instead of tables.
     #[arg(long, global = true, display_order = 100)]
     pub json: bool,
@@ -53,6 +56,8 @@ pub struct Command {
 #[derive(Clone, Debug, Subcommand)]
 pub enum Action {
     /// Show the kitchen's status, capacity, load and which node is in charge.
+    ///
+    /// At the main backend, show one row for each kitchen.
     Status,
     /// Refuse new orders, except for later, and finish the open ones.
     Drain(drain::Drain),
@@ -60,7 +65,13 @@ pub enum Action {
     Undrain,
     /// Pause all devices in the kitchen or in one zone.
     #[command(after_help = holds::WARNING)]
-    Hold(holds::Zone),
+    Hold {
+        #[command(flatten)]
+        zone: holds::Zone,
+        /// Expected length, such as 20m; online orders that would be late move. [default: 5m]
+        #[arg(long, value_name = "DURATION", value_parser = tokens::parse_life_ms)]
+        back_in: Option<u64>,
+    },
     /// Release your hold on the kitchen or on one zone.
     Resume {
         #[command(flatten)]
@@ -137,6 +148,26 @@ pub enum Action {
     Top(top::Top),
 }
 
+impl Action {
+    /// The kitchen decides about each request. This only spares the other commands a confusing error.
+    fn can_be_relayed(&self) -> bool {
+        matches!(
+            self,
+            Self::Status
+                | Self::Drain(_)
+                | Self::Undrain
+                | Self::Orders(_)
+                | Self::Report(_)
+                | Self::Devices(Noun { verb: None | Some(Devices::Api(_)) })
+                | Self::Menu(_)
+                | Self::Hours(_)
+                | Self::Incidents(_)
+                | Self::Cluster(_)
+                | Self::Upgrade(_)
+        )
+    }
+}
+
 #[derive(Clone, Debug, Subcommand)]
 pub enum Devices {
     #[command(flatten)]
@@ -190,23 +221,32 @@ pub async fn execute(command: Command, out: &mut (dyn io::Write + Send)) -> Resu
 async fn dispatch(command: Command, out: Out<'_>) -> Result<(), Failure> {
     let env = std::env::var("BRIGADE_API").ok();
     // The node's token is sent only to the node's own kitchen.
-    let local = (command.api.is_empty() && env.is_none()).then(LocalNode::find).flatten();
-    let urls = urls(local.as_ref().map_or(&command.api, |local| &local.urls), env.as_deref());
+    let is_local = command.api.is_empty() && env.is_none();
+    let local = (is_local && command.relayed_to.is_none()).then(LocalNode::find).flatten();
+    let office = (is_local && local.is_none()).then(LocalBackend::find).flatten();
+    let own_urls = local.as_ref().map(|local| &local.urls).or(office.as_ref().map(|office| &office.urls));
+    let urls = urls(own_urls.unwrap_or(&command.api), env.as_deref());
     let ca = command.ca.or_else(|| std::env::var_os("BRIGADE_CA").map(PathBuf::from));
+    let ca = ca.or_else(|| office.as_ref()?.ca.clone());
     let (ca, own_token) = local.map_or((ca.clone(), None), |local| (ca.or(Some(local.ca)), Some(local.token_file)));
     let token = match token::find(command.token_file.as_deref(), std::env::var("BRIGADE_TOKEN").ok())? {
-        None => token::find(own_token.as_deref(), None)?,
+        None => token::find(own_token.as_deref(), office.and_then(|office| office.token))?,
         given => given,
     };
     let mut headers = token::headers(token.as_deref());
     headers.extend(command.said.headers());
     let client = Client::new(urls.clone(), &dialer(&urls, ca.as_deref())?, headers);
+    let client = match command.relayed_to {
+        Some(_) if !command.action.can_be_relayed() => return Err(Failure::NotRelayed),
+        Some(kitchen) => client.relay_to(kitchen),
+        None => client,
+    };
     let session = Session { client, ca, token, json: command.json, said: command.said };
     let done = match command.action {
         Action::Status => status::run(&session, out).await,
         Action::Drain(drain) => drain::drain(&session, drain, out).await,
         Action::Undrain => drain::undrain(&session, out).await,
-        Action::Hold(zone) => holds::hold(&session, zone, out).await,
+        Action::Hold { zone, back_in } => holds::hold(&session, zone, back_in, out).await,
         Action::Resume { zone, owners } => holds::resume(&session, zone, &owners, out).await,
         Action::Orders(noun) => orders::run(&session, noun.into_verb(), out).await,
         Action::Report(report) => report::run(&session, report, out).await,

@@ -47,7 +47,7 @@ pub struct MenuDocumentView {
 }
 
 /// A menu that replaces the present one. Dishes that it lacks are taken off the menu.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MenuDocumentBody {
     /// The revision on which the change is based. The request is refused if the menu has changed since.
@@ -63,6 +63,13 @@ pub struct MenuDocumentBody {
     /// that. A kitchen asks its staff about every change from the main backend.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub remove_precautions: BTreeMap<String, Vec<String>>,
+    /// Ignored, like `defaults` and `warnings`, so that a menu can be saved as it was read.
+    #[serde(default, skip_serializing)]
+    pub currency: Value,
+    #[serde(default, skip_serializing)]
+    pub defaults: Value,
+    #[serde(default, skip_serializing)]
+    pub warnings: Value,
 }
 
 /// The effect that saving a menu would have.

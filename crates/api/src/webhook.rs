@@ -42,6 +42,9 @@ pub struct WebhookView {
     /// True after the receiver has answered 410. Messages then wait until the webhook is put again, or a redelivery is requested.
     #[serde(default)]
     pub disabled: bool,
+    /// The rest of a pause that the receiver has asked for, in milliseconds. Omitted if there is none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paused_for_ms: Option<u64>,
     /// Names of the extra headers. Their values are never returned.
     #[serde(default)]
     pub headers: Vec<String>,
@@ -98,7 +101,7 @@ pub struct RedeliveryBody {
 /// The body of a webhook request.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct WebhookMessage {
-    /// `order.` followed by the lower-case status, such as `order.ready`.
+    /// `order.` followed by the lower-case status, such as `order.ready`. The main backend also sends `order.changed`.
     pub r#type: String,
     /// Time of the status change.
     pub timestamp: String,
@@ -124,4 +127,16 @@ pub struct WebhookOrder {
     pub display_number: String,
     /// The client's reference; empty if there is none.
     pub reference: String,
+    /// The kitchen's number for the order. Only the main backend sends this field and the following ones.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub daily_number: Option<u32>,
+    /// The items, without their notes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub items: Vec<brigade_types::Item>,
+    /// Omitted unless every item has a price in the same currency.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub total: Option<brigade_types::dish::Price>,
+    /// For `order.changed`: the new total minus the previous one, in minor units. Omitted if either is unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub difference: Option<i64>,
 }

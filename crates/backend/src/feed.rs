@@ -109,6 +109,11 @@ impl Feed {
                 self.forget_tokens(Some(order.as_str()).filter(|name| !name.is_empty()));
                 return Ok(());
             }
+            store::RELAY => {
+                order.parse().iter().for_each(|kitchen| self.sessions.note_request(kitchen, self.core.now().ms));
+                self.signals.signal_kitchen(&order);
+                return Ok(());
+            }
             // The configuration has changed, or an order is waiting. The keeper's next round handles both.
             "*" | "" => self.keeper_wake.notify_one(),
             store::UNHEARD => {}

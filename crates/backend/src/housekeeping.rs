@@ -97,5 +97,6 @@ async fn prune_small_tables(connection: &mut Connection, logs_ms: u64, wall: u64
     store::prune_deliveries(connection, wall.saturating_sub(logs_ms)).await?;
     store::prune_bulletins(connection, wall.saturating_sub(BULLETINS_KEEP_MS)).await?;
     store::prune_changes(connection, wall.saturating_sub(CHANGES_KEEP_MS)).await?;
+    store::relayed::prune_requests(connection, wall.saturating_sub(60_000)).await?;
     store::merge_counts(connection).await
 }

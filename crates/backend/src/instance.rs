@@ -141,6 +141,7 @@ impl Backend {
             signals: signals.clone(),
             feed: feed.clone(),
             keeper: keeper.clone(),
+            orders: orders.clone(),
             bulletins: Default::default(),
             poll_failures: Default::default(),
             stop: stop.clone(),

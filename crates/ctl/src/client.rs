@@ -6,11 +6,13 @@ use std::time::Duration;
 use reqwest::header::HeaderMap;
 use reqwest::{Method, StatusCode};
 use serde::de::DeserializeOwned;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use brigade_api::kitchen::cluster::ReadyView;
 use brigade_kitchen::text::escape_controls;
 use brigade_net::tls::Dialer;
+use brigade_protocol::Id;
+use brigade_protocol::relay::{KitchenCall, RelayedResponse};
 
 use super::failure::{Failure, hint_for_connection};
 
@@ -23,8 +25,11 @@ const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(4 * 3_600);
 /// Maximum number of characters to print from an error response that is not a problem document.
 const ERROR_CHARS_MAX: usize = 500;
 
+#[derive(Clone)]
 pub struct Client {
     urls: Vec<String>,
+    /// If set, the URLs are those of a main backend, which passes each request on to this kitchen.
+    kitchen: Option<Id>,
     http: reqwest::Client,
 }
 
@@ -54,7 +59,16 @@ impl Client {
     /// A download may take hours, but a replica that sends nothing for `silence_max` is given up.
     fn with_silence_limit(urls: Vec<String>, dialer: &Dialer, headers: HeaderMap, silence_max: Duration) -> Self {
         let http = dialer.http().timeout(TIMEOUT).read_timeout(silence_max).default_headers(headers);
-        Self { urls, http: http.build().expect("a client with fixed options can always be built") }
+        Self { urls, kitchen: None, http: http.build().expect("a client with fixed options can always be built") }
+    }
+
+    /// Returns a client that reaches a kitchen through this client's backend.
+    pub fn relay_to(&self, kitchen: Id) -> Self {
+        Self { kitchen: Some(kitchen), ..self.clone() }
+    }
+
+    pub(crate) fn is_relayed(&self) -> bool {
+        self.kitchen.is_some()
     }
 
     pub async fn get(&self, path: &str) -> Result<Value, Failure> {
@@ -122,6 +136,9 @@ impl Client {
         path: &str,
         mut begin: impl FnMut() -> std::io::Result<W>,
     ) -> Result<W, Failure> {
+        if self.is_relayed() {
+            return Err(Failure::NotRelayed);
+        }
         let mut tried = Vec::new();
         for url in &self.urls {
             let answer = match self.http.get(format!("{url}{path}")).timeout(DOWNLOAD_TIMEOUT).send().await {
@@ -152,6 +169,20 @@ impl Client {
         body: Option<Body>,
         key: Option<&str>,
     ) -> Result<Value, Failure> {
+        let Some(kitchen) = &self.kitchen else { return self.try_urls(method, path, body, key).await };
+        let body = match body {
+            Some(Body::Json(body)) => body,
+            Some(Body::File(_)) => return Err(Failure::NotRelayed),
+            None => Value::Null,
+        };
+        let call = Body::Json(json!(KitchenCall { method: method.to_string(), path: path.to_owned(), body }));
+        let route = format!("/v1/kitchens/{}/requests", crate::orders::escape(kitchen.as_str()));
+        let response: RelayedResponse = super::parse(&self.try_urls(Method::POST, &route, Some(call), None).await?)?;
+        crate::output::zone::learn_zone(&response.time_zone);
+        if response.status < 300 { Ok(response.body) } else { Err(Failure::refused(response.body)) }
+    }
+
+    async fn try_urls(&self, method: Method, path: &str, body: Option<Body>, key: Option<&str>) -> Result<Value, Failure> {
         let repeatable =
             [Method::GET, Method::PUT, Method::PATCH].contains(&method) || matches!(body, Some(Body::File(_)));
         let (mut tried, mut refused) = (Vec::new(), None);
@@ -190,7 +221,8 @@ impl Client {
             Err(e) if e.is_connect() || e.is_builder() => return Ok(Reply::NotDone(cause(&e))),
             Err(e) => return Ok(Reply::Unknown(cause(&e))),
         };
-        crate::output::zone::learn_zone(answer.headers());
+        let zone = answer.headers().get("brigade-time-zone").and_then(|name| name.to_str().ok());
+        zone.into_iter().for_each(crate::output::zone::learn_zone);
         let (status, not_applied) = (answer.status(), answer.headers().contains_key("brigade-not-applied"));
         let value = match answer.bytes().await {
             Ok(_) if status == StatusCode::NO_CONTENT => Some(Value::Null),

@@ -89,6 +89,9 @@ pub enum Failure {
     /// The output can't be written.
     #[error("the output can't be written: {0}. Check that the disk is not full")]
     Output(#[from] io::Error),
+    /// The command can't work through the main backend.
+    #[error("head office can't do this with --kitchen: ask the kitchen's staff. See docs/operate/head-office.md")]
+    NotRelayed,
     /// The menu has no dish with this ID.
     #[error("no dish has the ID {id:?}\nHint: brigade ctl menu confirm lists the unconfirmed dishes")]
     UnknownDish { id: String },
@@ -121,6 +124,16 @@ impl Failure {
         Self::Refused(Box::new(Refused { word, problem }))
     }
 
+    /// Returns true if the server lacks the route, as the main backend lacks those of a kitchen.
+    pub(crate) fn lacks_route(&self) -> bool {
+        matches!(self, Self::Refused(refused) if refused.word == "unknown-route")
+    }
+
+    /// Returns the cause in one line, without the hint.
+    pub(crate) fn summarize(&self) -> String {
+        self.to_string().lines().next().unwrap_or_default().to_owned()
+    }
+
     /// Returns true if a replica reported that it has no leader or no majority.
     pub fn reports_no_leader(&self) -> bool {
         matches!(self, Self::Refused(refused) if matches!(refused.word.as_str(), "no-quorum" | "no-leader"))
@@ -145,6 +158,7 @@ impl Failure {
             | Self::Copy(_)
             | Self::Node(_)
             | Self::NoTerminal
+            | Self::NotRelayed
             | Self::Enrol(_)
             | Self::Spreadsheet { .. }
             | Self::File { .. }
@@ -175,6 +189,7 @@ fn hint(word: &str) -> Option<&'static str> {
         "unknown-webhook" => Some("brigade ctl webhooks list"),
         "unknown-delivery" => Some("brigade ctl webhooks deliveries ID"),
         "events-gone" => Some("omit --after to start with the oldest stored event"),
+        "kitchen-unreachable" => Some("brigade ctl status, without --kitchen, shows the last contact"),
         "outcome-unknown" | "time-limit" => Some("before you try again, check brigade ctl audit for the request"),
         "unknown-route" | "method-not-allowed" => {
             Some("check whether --api should name a kitchen or the backend, and that this server is not older than ctl")

@@ -11,6 +11,7 @@
 extern crate brigade_host;
 
 pub mod access;
+mod chain;
 mod client;
 pub mod cluster;
 mod confirm;

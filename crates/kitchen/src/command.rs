@@ -222,6 +222,8 @@ pub enum Command {
     RecordUnclearReport { device: DeviceId, report: Report },
     /// Records that a person will reach in to attend to an incident.
     ClaimIncident { incident: u64 },
+    /// Says when the present hold will end.
+    AnnouncePause { duration_ms: Millis },
     /// Erases guests from closed orders, or records the backend's retention.
     ChangeGuests(crate::orders::guests::GuestChange),
     /// Tenure: records a step in printing the labels.

@@ -214,7 +214,12 @@ impl Kitchen {
             Command::ChangeOriginals(change) => backend::change_originals(self, change),
             Command::FollowRecipe(sent) => backend::follow_recipe(self, sent),
             Command::Drain { draining } => orders::drain(self, *draining),
-            Command::HoldZone { zone, held, actor } => people::hold_zone(self, zone, *held, &entry.caller_or(actor)),
+            Command::HoldZone { zone, held, actor } => {
+                if self.held_zones().is_empty() {
+                    self.feed.set_pause_end(None);
+                }
+                people::hold_zone(self, zone, *held, &entry.caller_or(actor))
+            }
             Command::DirectDevice { device, directive, actor } => {
                 devices::direct_device(self, device, *directive, actor, &entry.caller_or(actor))
             }
@@ -248,6 +253,7 @@ impl Kitchen {
             Command::RecordClearReport { device, report } => work::record_clear_report(self, device, report),
             Command::RecordUnclearReport { device, report } => work::record_unclear_report(self, device, report),
             Command::ClaimIncident { incident } => people::claim_incident(self, *incident),
+            Command::AnnouncePause { duration_ms } => Ok(orders::announce_pause(self, *duration_ms)),
             Command::ChangeGuests(change) => orders::guests::change_guests(self, change, archive),
             Command::RecordPrinting(step) => Ok(self.printing.record_step(step)),
             Command::NoteStandstill { ended_ms_ago, duration_ms } => {

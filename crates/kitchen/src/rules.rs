@@ -49,6 +49,8 @@ impl Rules {
     pub const SEALED_BACKUPS: Self = Self(12);
     /// The backend brings back the ready orders, numbers and prices that a restore has lost (`orders::counter::recovering`).
     pub const HEALED_RESTORES: Self = Self(12);
+    /// A hold keeps the backend's orders that can still be on time, and so does any stop if no other kitchen could take them.
+    pub const PAUSES: Self = Self(12);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(12);
 }
@@ -92,6 +94,10 @@ predicates! {
     erases_traces: Self::ERASURES,
     /// An order keeps the backend's prices, and a restored kitchen asks for its ready orders and skips the numbers in use.
     heals_with_backend: Self::HEALED_RESTORES,
+    /// See `orders::intake::returning`.
+    keeps_orders_in_pause: Self::PAUSES,
+    /// A returned order gets its number back, a shop's cancellation counts as one, and a change of items reports their prices.
+    keeps_books: Self(12),
     /// A revoked token takes the sign-in links for and by its owner with it.
     ends_links_with_access: Self(12),
     /// The retention spares an order that has been assigned again, or opened again.
@@ -126,6 +132,8 @@ impl Command {
                 Rules::HEALED_RESTORES
             }
             Self::FollowBackend(answer) if answer.since_backup.is_some() => Rules::HEALED_RESTORES,
+            Self::FollowBackend(answer) if !answer.staying.is_empty() => Rules::PAUSES,
+            Self::AnnouncePause { .. } => Rules::PAUSES,
             Self::DecideIncident { decision: Decision::Keep | Decision::Remove, .. } => Rules::KEPT_PRECAUTIONS,
             Self::ChangeEnrolment(EnrolmentChange::StoreSettings(_)) => Rules::STORED_SETTINGS,
             Self::ChangeGuests(GuestChange::EraseTraces { .. }) => Rules::ERASURES,

@@ -141,6 +141,7 @@ impl Webhooks {
                 kitchen: None,
                 display_number: find_called_number(order),
                 reference: order.ticket.reference.clone(),
+                content: None,
             };
             self.last_delivery += 1;
             self.store_delivery(&id, Delivery { number: self.last_delivery, notice, ..Delivery::default() }, wall);

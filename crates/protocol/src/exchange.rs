@@ -28,6 +28,7 @@ use super::health::KitchenHealth;
 use super::offer::{Offer, Stock};
 use super::overview::Overview;
 use super::recall::{Recall, RecallPage};
+use super::relay::{RelayedRequest, RelayedResponse};
 use super::report_update::ReportUpdate;
 
 /// Version of the exchange protocol.
@@ -38,6 +39,9 @@ const EXCHANGE_REVISION: u8 = 1;
 
 /// Maximum number of outcomes in one request. The same limit applies to log lines. Any remainder is sent in the next request.
 pub const EXCHANGE_ITEMS_MAX: usize = 500;
+
+/// A kitchen adds this to the ID of a backend's order if a local order has that ID. The exchange never shows it.
+pub const TWIN_SUFFIX: &str = ":via-backend";
 
 /// Request from a kitchen to the backend.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
@@ -102,6 +106,12 @@ pub struct ExchangeRequest {
     /// The orders on the kitchen's counter; at most 500. Present from a restore of the kitchen until an answer has `restored`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub counter: Option<Vec<Id>>,
+    /// The inbox of the node that has written this request. Omitted by a kitchen that takes no requests from head office.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inbox: Option<Id>,
+    /// The responses to head office's requests. One is sent again if its request is.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub responses: Vec<RelayedResponse>,
 }
 
 /// Figures by business day, in days since 1970.
@@ -135,6 +145,8 @@ impl ExchangeRequest {
             handovers: None,
             erased: None,
             counter: None,
+            inbox: None,
+            responses: Vec::new(),
         }
     }
 }
@@ -379,7 +391,7 @@ pub struct ExchangeAnswer {
     /// Orders that the kitchen listed in its request, but that are no longer assigned to it. The kitchen must not start them.
     #[serde(default)]
     pub revoked: Vec<Held>,
-    /// Orders that clients have cancelled, but that the kitchen may already have started.
+    /// Orders that clients have cancelled. One that the kitchen has not started is also in `revoked`.
     #[serde(default)]
     pub cancellations: Vec<Cancellation>,
     /// Pending requests to change an order's items. A request is listed until the kitchen has answered it.
@@ -415,6 +427,12 @@ pub struct ExchangeAnswer {
     /// Sent if the request has `counter`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restored: Option<Restored>,
+    /// Head office's requests to the kitchen's API. Each is repeated until it is answered, or has expired.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub requests: Vec<RelayedRequest>,
+    /// The orders that a kitchen that is out of order should keep, because no other one could take them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub staying: Vec<Id>,
 }
 
 /// The facts about its counter that a restored kitchen may have forgotten.
@@ -507,6 +525,9 @@ pub struct ItemReport {
     /// The current note, labels and time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub details: Option<Box<OrderDetails>>,
+    /// The prices at which the kitchen has sold the items.
+    #[serde(default, skip_serializing_if = "Sale::is_empty")]
+    pub sale: Sale,
 }
 
 /// An order that the client cancelled.

@@ -25,6 +25,7 @@ mod params;
 mod payload;
 pub mod recall;
 mod receipt;
+pub mod relay;
 pub mod report_update;
 pub mod signature;
 mod state;

@@ -38,6 +38,7 @@ mod sealed;
 mod serving;
 pub mod sheet;
 
+pub use backend::local::LocalBackend;
 pub use enrol::passwords::Passwords;
 pub use enrol::rules::rules as broker_rules;
 pub use inherited::vouch_for_copy_command;

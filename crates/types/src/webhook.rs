@@ -7,7 +7,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::Millis;
+use crate::dish::Price;
+use crate::{Item, Millis};
 pub use alerts::AlertLog;
 pub use endpoint::{Endpoint, Headers, Retry};
 
@@ -36,7 +37,7 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// A notification that an order's status has changed.
+/// A notification that an order has changed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Notice {
@@ -50,6 +51,23 @@ pub struct Notice {
     pub kitchen: Option<String>,
     pub display_number: String,
     pub reference: String,
+    /// Only the main backend sets it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub content: Option<Box<Content>>,
+}
+
+/// The part of an order that a shop needs for its books. It has nothing about the guest.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Content {
+    pub daily_number: Option<u32>,
+    /// The items, without their notes.
+    pub items: Vec<Item>,
+    pub total: Option<Price>,
+    /// True if the notice is about a change of the order's content, and not of its status.
+    pub is_change: bool,
+    /// The total before that change.
+    pub total_before: Option<Price>,
 }
 
 /// The delivery of one notice to one webhook.

@@ -101,8 +101,9 @@ async fn kitchen_and_backend_restore_each_others_orders_whole() {
     assert_eq!(next["daily_number"], 1_101);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_without_majority_gives_backup_only_on_request() {
+    let _alone = super::ONE_FLEET.lock().await;
     let mut scene = Scene::open().await;
     let kitchen = &mut scene.fleet.kitchens[0];
     for node in [2, 3] {

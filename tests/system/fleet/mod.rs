@@ -7,6 +7,7 @@
 
 mod allergies;
 mod api;
+mod books;
 mod changes;
 mod database;
 mod erasure;
@@ -17,6 +18,7 @@ mod hidden_truth;
 mod killed;
 mod menus;
 mod pickup;
+mod relay;
 mod scene;
 mod serverless;
 mod stalls;

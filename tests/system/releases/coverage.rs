@@ -55,6 +55,7 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
                 && !applied.archive.is_empty()
         }
         "SEALED_BACKUPS" => after.enrolment().recovery_key().is_some(),
+        "PAUSES" => matches!(entry.command, Command::AnnouncePause { .. }) && applied.reply == Reply::Done,
         "HEALED_RESTORES" => {
             matches!(&entry.command, Command::TakeAssignment(order) if order.ready_age_ms.is_some())
                 && matches!(applied.reply, Reply::Placed { .. })

@@ -141,7 +141,7 @@ impl FakeKitchen {
     pub fn report_items(&mut self, order: &Id, refusal: Option<&str>) {
         let RecalledOrder { order, assignment, status, items, details, answered, .. } = self.orders[order].clone();
         let change =
-            Some(ItemReport { items, answered, refusal: refusal.map(str::to_owned), details: Some(Box::new(details)) });
+            Some(ItemReport { items, answered, refusal: refusal.map(str::to_owned), details: Some(Box::new(details)), sale: Default::default() });
         self.report_news(News::Order {
             order,
             assignment,

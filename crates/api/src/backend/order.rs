@@ -38,7 +38,7 @@ pub struct OrderView {
     /// Simplified status: new, in_progress, completed or failed.
     #[schema(value_type = String)]
     pub classic_status: Keyword,
-    /// Kitchen that is handling the order, or that completed it.
+    /// Kitchen that is handling the order. For a closed order, the one that had it last.
     pub kitchen: Option<String>,
     /// Display name of that kitchen.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -60,6 +60,9 @@ pub struct OrderView {
     /// One item for each pizza and for each side.
     #[schema(value_type = Vec<Item>)]
     pub items: Vec<Extensible<Item>>,
+    /// Total at the kitchen's prices when the items were ordered. Omitted unless every item has a price in the same currency.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub total: Option<brigade_types::dish::Price>,
     /// The guest's note for the whole order. It is untrusted text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,

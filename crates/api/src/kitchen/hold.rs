@@ -40,6 +40,10 @@ pub struct ZoneBody {
     #[serde(default, rename = "override", skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 8)]
     pub overrides: Vec<String>,
+    /// For a hold: its expected length, in milliseconds. It does not end by itself. Online orders that would be late move to other
+    /// kitchens. Default: five minutes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub back_in_ms: Option<u64>,
 }
 
 /// A request to release a hold or to end maintenance.

@@ -88,6 +88,7 @@ fn routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Backend> {
         .routes(routes!(kitchens::renew_token))
         .routes(routes!(kitchens::connect))
         .routes(routes!(kitchens::exchange::exchange))
+        .routes(routes!(kitchens::requests::relay))
         .routes(routes!(menu::kitchen_menus::show, menu::kitchen_menus::put))
         .routes(routes!(menu::settings::show, menu::settings::put))
         .routes(routes!(menu::settings::show_for, menu::settings::put_for))

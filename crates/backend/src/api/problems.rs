@@ -97,6 +97,10 @@ problems! {
     Stalled = 503 "stalled" "Background task stalled",
     /// The database is not responding, or is read-only.
     Storage = 503 "storage" "Database unavailable",
+    /// The kitchen has not taken a request from head office. Nothing was changed.
+    KitchenUnreachable = 503 "kitchen-unreachable" "Kitchen out of reach",
+    /// The kitchen was sent a request from head office, but has not answered.
+    OutcomeUnknown = 504 "outcome-unknown" "Outcome unknown",
     /// The kitchen has not sent its present menu.
     MenuUnknown = 404 "menu-unknown" "Menu unknown",
     /// A dish conflicts with the guest's allergy, and the request does not accept those in `conflicts`.
@@ -173,6 +177,7 @@ impl From<PlaceError> for Problem {
                 Self::new(Kind::OrderEnded, detail).with("order", order.as_str()).with("order_status", state.as_str())
             }
             PlaceError::BadTime(_) => Self::new(Kind::Invalid, detail),
+            PlaceError::Unplaceable { field, .. } => Self::new(Kind::Invalid, detail).with("field", field),
             PlaceError::FullyBooked => Self::new(Kind::CapacityExceeded, detail).retry_after(600),
             PlaceError::UnknownRecipe(recipe) => Self::new(Kind::UnknownRecipe, detail).with("recipe", recipe.as_str()),
             PlaceError::UnknownOption(_) => Self::new(Kind::UnknownOption, detail),

@@ -146,6 +146,6 @@ pub(super) fn limit_size<'a, T: serde::Serialize>(
     instructions.map_while(take).collect()
 }
 
-fn cancellation(row: &OrderRow) -> Cancellation {
+pub(super) fn cancellation(row: &OrderRow) -> Cancellation {
     Cancellation { order: row.id.clone(), assignment: row.standing.assignment, reason: row.reason.clone() }
 }

@@ -10,10 +10,12 @@ mod answer;
 pub(crate) mod bulletins;
 mod checking;
 mod guests;
+mod leaving;
 mod outcomes;
 pub(crate) mod outdated;
 pub(crate) mod poll;
 mod recalling;
+pub(crate) mod relay;
 mod reports;
 mod restored;
 mod routine;
@@ -37,6 +39,7 @@ use crate::keeper::Keeper;
 use crate::kitchens::Kitchens;
 use crate::kitchens::session::Content;
 use crate::kitchens::session::Sessions;
+use crate::orders::Orders;
 use crate::signals::ChangeSignals;
 use crate::signals::Subscription;
 use absorb::Absorbed;
@@ -89,6 +92,7 @@ pub struct Exchange {
     pub(crate) signals: ChangeSignals,
     pub(crate) feed: Arc<Feed>,
     pub(crate) keeper: Arc<Keeper>,
+    pub(crate) orders: Arc<Orders>,
     pub(crate) bulletins: bulletins::Outbox,
     /// Why this instance can't poll a kitchen, if a person must act.
     pub(crate) poll_failures: parking_lot::Mutex<std::collections::BTreeMap<Id, String>>,
@@ -105,7 +109,11 @@ impl Exchange {
         waiting: Waiting,
     ) -> Result<ExchangeAnswer, ExchangeError> {
         checking::check(request).map_err(ExchangeError::Invalid)?;
+        let began_ms = self.core.now().ms;
         self.refuse_outdated(kitchen, request).await?;
+        if !request.responses.is_empty() {
+            Box::pin(self.store_responses(kitchen, request)).await?;
+        }
         let (mut signal, wait_ms) = (self.signals.subscribe_to_kitchen(kitchen), self.limit_wait_ms(request, waiting));
         if let Some(wall) = request.wall {
             let has_sole_kitchen = self.kitchens.directory().count() == 1;
@@ -123,6 +131,15 @@ impl Exchange {
             sleep(HOLD_BACK).await;
         }
         let mut answer = self.await_instructions(kitchen, request, &mut absorbed, &mut signal, wait_ms).await?;
+        if !answer.requests.is_empty() {
+            Box::pin(self.bind_requests(&mut answer, self.core.now().ms.saturating_sub(began_ms))).await?;
+        }
+        if !answer.revoked.is_empty() {
+            Box::pin(self.explain_revocations(&mut answer)).await?;
+        }
+        if self.is_stopped(kitchen, request) {
+            answer.staying = Box::pin(self.list_staying(kitchen)).await?;
+        }
         if let Some(counter) = request.counter.as_ref().filter(|_| answer.recall.is_none()) {
             Box::pin(self.add_restored(kitchen, counter, &mut answer)).await?;
         }
@@ -204,6 +221,7 @@ impl Exchange {
         answer.revoked.retain(|held| !absorbed.revoked.contains(held));
         answer.revoked.extend(absorbed.revoked.iter().cloned());
         answer.configuration = self.configuration_for(kitchen, request).await?;
+        answer.requests = self.list_requests(kitchen, request).await?;
         Ok(answer)
     }
 

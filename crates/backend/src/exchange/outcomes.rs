@@ -9,6 +9,7 @@ use brigade_protocol::exchange::{ExchangeRequest, Held, News, Progress};
 use super::absorb::Intake;
 use super::reports;
 use crate::input::{REASON_MAX, make_printable};
+use crate::orders::confirming::record_items;
 use crate::orders::order::{Input, State, Verdict, Why};
 use crate::orders::placing::changed;
 use crate::orders::routing::KitchenState;
@@ -58,8 +59,8 @@ async fn record_news(connection: &mut Connection, intake: &mut Intake, news: &Ne
     let (kitchen, wall) = (intake.kitchen.clone(), intake.wall);
     match news {
         News::Order { order, assignment, change: Some(report), .. } => {
-            if crate::orders::confirming::record_items(connection, &kitchen, (order, *assignment), report, wall).await?
-            {
+            let prices = intake.exchange.orders.routing.list_prices(Some(&kitchen), &report.items);
+            if record_items(connection, &kitchen, (order, *assignment), report, prices, wall).await? {
                 intake.changed.insert(order.clone());
             }
             intake.read_order(connection, order).await
@@ -124,7 +125,9 @@ async fn record_progress(
         let standing = match verdict {
             Verdict::Change(standing) => standing,
             Verdict::Unchanged(why) => {
-                record_unchanged(kitchen, order, status, why);
+                // The kitchen confirms the end of an order that the backend has closed.
+                let is_expected = !row.standing.state.is_open() && matches!(status, Progress::Cancelled | Progress::Returned);
+                record_unchanged(kitchen, order, status, if is_expected { Why::SameState } else { why });
                 return Ok(());
             }
         };
@@ -137,6 +140,10 @@ async fn record_progress(
         let new_number = daily_number.filter(|number| !returned && row.find_daily_number() != Some(*number));
         if let Some(number) = new_number {
             row.amendment.note_acceptance(assignment, number);
+            if row.sum_kept_prices().is_none() {
+                let prices = intake.exchange.orders.routing.list_prices(Some(kitchen), &row.body.items);
+                row.amendment.keep_prices(&row.body.items, prices);
+            }
         }
         if store::change_own_order(connection, &row, &change, intake.wall).await? {
             if status == Progress::Collected {
@@ -165,8 +172,12 @@ async fn count_return(connection: &mut Connection, intake: &mut Intake, row: &Or
         .row(&intake.kitchen)
         .and_then(|row| Some(KitchenState::reported(&row.report.as_ref()?.state)));
     let is_working = matches!(state, Some(KitchenState::Normal | KitchenState::Degraded));
-    let returns = row.returns.with_return(&intake.kitchen, is_working && row.standing.state == State::Assigned);
     intake.wakes_keeper = true;
+    // A stop says nothing about the order, so the kitchen may get it again.
+    if state == Some(KitchenState::OutOfOrder) {
+        return Ok(());
+    }
+    let returns = row.returns.with_return(&intake.kitchen, is_working && row.standing.state == State::Assigned);
     store::save_returns(connection, &row.id, &returns).await
 }
 

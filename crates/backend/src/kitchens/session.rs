@@ -17,6 +17,9 @@ use crate::signals::Subscription;
 /// Minimum time before the same instructions are sent again, in milliseconds. A kitchen needs time to act on them.
 const RESEND_MS: Millis = 1_000;
 
+/// How long a request from head office may wait for its kitchen, in milliseconds.
+pub(crate) const REQUEST_LIFE_MS: Millis = 10_000;
+
 #[derive(Default)]
 pub(crate) struct Sessions(Mutex<HashMap<Id, Session>>);
 
@@ -28,6 +31,8 @@ struct Session {
     sent: Option<(Content, Millis)>,
     /// When the kitchen's report was last stored.
     report_stored_ms: Millis,
+    /// Until this time, a request from head office may be waiting in the database.
+    requests_until_ms: Millis,
     /// Keeps the kitchen's signal, and thereby its count, alive between requests.
     _signal: Option<Subscription>,
 }
@@ -62,6 +67,7 @@ pub(crate) struct Content {
     changed: BTreeSet<(Id, u64)>,
     configuration: u64,
     recall: Option<Recall>,
+    requests: BTreeSet<Id>,
 }
 
 impl Content {
@@ -74,6 +80,7 @@ impl Content {
             changed: answer.changes.iter().map(|c| (c.order.clone(), c.number)).collect(),
             configuration: answer.configuration.as_ref().map_or(0, |c| c.version),
             recall: answer.recall,
+            requests: answer.requests.iter().map(|request| request.id.clone()).collect(),
         }
     }
 
@@ -111,6 +118,14 @@ impl Sessions {
                 session.grant = Some(grant);
             }
         });
+    }
+
+    pub(crate) fn note_request(&self, kitchen: &Id, now_ms: Millis) {
+        self.update(kitchen, |session| session.requests_until_ms = now_ms + REQUEST_LIFE_MS);
+    }
+
+    pub(crate) fn may_have_requests(&self, kitchen: &Id, now_ms: Millis) -> bool {
+        self.0.lock().get(kitchen).is_some_and(|session| now_ms < session.requests_until_ms)
     }
 
     pub(crate) fn note_open(&self, kitchen: &Id, open: OpenOrders) {

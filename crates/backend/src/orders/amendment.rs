@@ -165,7 +165,8 @@ impl Orders {
             Err(hint) => return Err(row.refuse(hint)),
         };
         let (wall, id) = (self.core.now().wall, row.id.clone());
-        let prices = self.routing.list_prices(row.standing.kitchen.as_ref(), edit.items.as_deref().unwrap_or_default());
+        let kitchen = row.standing.kitchen.as_ref().or(row.returned_by.as_ref());
+        let prices = self.routing.list_prices(kitchen, edit.items.as_deref().unwrap_or_default());
         let request = Request { edit, late, claim, entry, is_forced, prices };
         let written = self.core.store().write(move |c| Box::pin(request_in(c, id, request, wall))).await;
         let row = written.map_err(PlaceError::from)??;

@@ -10,7 +10,7 @@ use super::allergy::is_consented;
 use super::capacity::Claim;
 use super::explain::{Exclusion, Other};
 use super::new_order::{NewOrder, Place};
-use super::refusals::{PlaceError, check_ready_time, check_recipes};
+use super::refusals::{PlaceError, check_destination, check_ready_time, check_recipes};
 use super::routing::{Candidate, Choice, NoKitchen, OTHERS_MAX, choose_kitchen};
 use super::serving::{Demand, Setting, check_kitchen, compute_reach_m};
 use crate::kitchens::directory::{Directory, Listing};
@@ -56,6 +56,9 @@ impl Routing {
     /// Chooses from the directory. `full` lists the kitchens that have turned out to lack stock or capacity.
     fn pick_kitchen(&self, demand: &Demand<'_>, full: &[(Id, Exclusion)]) -> Result<Pick, PlaceError> {
         let (mut directory, now) = (self.directory(), self.core.now());
+        if !demand.is_accepted {
+            check_destination(&directory, demand.body)?;
+        }
         let has_locations = demand.body.place.is_some() && directory.has_locations();
         let setting = Setting { options: self.core.options(), wall: now.wall, has_locations };
         let (mut able, mut excluded) = (Vec::new(), Vec::new());

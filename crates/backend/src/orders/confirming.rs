@@ -2,7 +2,8 @@
 
 use brigade_api::Timestamp;
 use brigade_protocol::exchange::ItemReport;
-use brigade_protocol::{Id, item};
+use brigade_protocol::{Id, Item, item};
+use brigade_types::dish::Price;
 use brigade_types::ticket::{OrderDetails, Ticket, are_same_items};
 
 use super::Orders;
@@ -76,12 +77,13 @@ pub(super) fn apply_details(row: &mut OrderRow, details: &OrderDetails, wall: u6
 }
 
 /// Stores the items and details that a kitchen reports. Returns false if the order is not assigned to that kitchen, or they are
-/// invalid.
+/// invalid. An item whose price the report lacks keeps its own, or else gets one of `menu_prices`.
 pub(crate) async fn record_items(
     connection: &mut Connection,
     kitchen: &Id,
     (order, assignment): (&Id, u64),
     report: &ItemReport,
+    menu_prices: Vec<(Item, Price)>,
     wall: u64,
 ) -> Result<bool, Error> {
     let are_details_valid =
@@ -107,6 +109,8 @@ pub(crate) async fn record_items(
     };
     let before = std::mem::replace(&mut row.body.items, report.items.clone());
     row.amendment.placed.get_or_insert(before);
+    let kept = std::mem::take(&mut row.amendment.prices);
+    row.amendment.keep_prices(&[], [report.sale.list_prices(&report.items), kept, menu_prices].concat());
     if report.answered >= row.amendment.number && row.amendment.requested.is_some() {
         let is_newer = store::is_last_recovery(connection, row.amendment.edited_in_recovery).await?;
         match is_newer && may_answer_lost_edit(&row, report) {

@@ -223,7 +223,8 @@ async fn decide_in(
             Verdict::Unchanged(why) => return Ok(Some((row.clone(), row, Verdict::Unchanged(why)))),
         };
         let Note { what, reason, why, entry, failure, claim: _ } = note.clone();
-        let change = Change { standing: standing.clone(), what, reason, returned_by: None, why };
+        let returned_by = row.standing.kitchen.clone().filter(|_| standing.kitchen.is_none());
+        let change = Change { standing: standing.clone(), what, reason, returned_by, why };
         if store::change_order(connection, &row, &change, wall).await? {
             if let Some(entry) = &entry {
                 store::add_audit(connection, entry).await?;

@@ -37,7 +37,9 @@ impl Orders {
         match found {
             Ok(pick) => {
                 let what = format!("assigned to {}", pick.choice.kitchen);
-                let note = Note { what, why: Some(pick.choice.why), claim: pick.claim, ..Note::default() };
+                // The reason for a return no longer applies.
+                let reason = Some(String::new());
+                let note = Note { what, reason, why: Some(pick.choice.why), claim: pick.claim, ..Note::default() };
                 self.change(&row.id, None, Input::Assign(pick.choice.kitchen), note).await.map(drop)
             }
             Err(PlaceError::Store(error)) => Err(error),
@@ -85,6 +87,15 @@ impl Orders {
         Ok(())
     }
 
+    /// Returns true if the order's stopped kitchen is its only hope. One that is past hope must come back, so that it can be given up.
+    pub(crate) async fn must_stay(&self, row: &OrderRow, kitchen: &Id) -> bool {
+        if self.is_past_hope(row) {
+            return false;
+        }
+        let demand = Demand { avoided: Some(kitchen), needs_contact: true, ..Demand::of(row) };
+        self.routing.find_kitchen(demand).await.map(|pick| self.routing.withdraw_pick(&pick)).is_err()
+    }
+
     fn is_past_hope(&self, row: &OrderRow) -> bool {
         !self.core.is_time_disputed()
             && self.core.now().wall > row.due_wall().saturating_add(self.core.options().give_up_ms)
@@ -126,6 +137,7 @@ fn judge_refusal(error: &PlaceError, row: &OrderRow) -> Option<(Failure, String)
         PlaceError::UnknownKitchen(kitchen) => (Failure::NoKitchen, format!("kitchen {kitchen} has been retired")),
         PlaceError::NoKitchen(_)
         | PlaceError::FullyBooked
+        | PlaceError::Unplaceable { .. }
         | PlaceError::AllergenConflict(_)
         | PlaceError::TooLate { .. }
         | PlaceError::BadId(_)

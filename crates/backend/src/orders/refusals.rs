@@ -3,8 +3,10 @@
 use brigade_protocol::allergens::Conflict;
 use brigade_protocol::{Id, Item, Millis};
 use brigade_types::booking::check_time;
+use brigade_types::handover::Destination;
 
 use super::explain::Other;
+use super::new_order::NewOrder;
 use super::order::State;
 use crate::input::ReservedId;
 use crate::kitchens::directory::Directory;
@@ -33,6 +35,9 @@ pub enum PlaceError {
     /// `ready_at` is in the past or too far ahead.
     #[error("{0}")]
     BadTime(String),
+    /// The chain has several kitchens, and the order does not say enough to choose the right one.
+    #[error("the chain has several kitchens, so {why}")]
+    Unplaceable { field: &'static str, why: &'static str },
     /// No kitchen has room at the requested time.
     #[error("every kitchen is fully booked around that time: choose another ready_at, or order fewer pizzas")]
     FullyBooked,
@@ -103,6 +108,22 @@ pub(crate) fn parse_conflicts(text: &str) -> Vec<Conflict> {
 
 pub(super) fn check_ready_time(ready_wall: Option<u64>, wall: u64) -> Result<(), PlaceError> {
     ready_wall.map_or(Ok(()), |ready_wall| check_time(ready_wall, wall).map(drop).map_err(PlaceError::BadTime))
+}
+
+/// Refuses an order that could go to a kitchen in the wrong town.
+pub(super) fn check_destination(directory: &Directory, order: &NewOrder) -> Result<(), PlaceError> {
+    if order.kitchen.is_some() || directory.count() < 2 {
+        return Ok(());
+    }
+    let (field, why) = match (order.to_handover().destination, &order.place) {
+        (Some(Destination::Pickup | Destination::Table), _) => ("kitchen", "a pickup or a table must name its kitchen"),
+        (Some(Destination::Delivery), None) => ("place", "a delivery needs a place, or must name its kitchen"),
+        (_, Some(_)) if !directory.has_locations() => {
+            ("kitchen", "a delivery must name its kitchen until head office has given the kitchens their locations")
+        }
+        (_, Some(_)) | (None, None) => return Ok(()),
+    };
+    Err(PlaceError::Unplaceable { field, why })
 }
 
 pub(crate) fn check_recipes(directory: &Directory, items: &[Item]) -> Result<(), PlaceError> {

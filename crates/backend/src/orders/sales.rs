@@ -31,14 +31,20 @@ impl Routing {
     /// Returns an order's total. An item without a kept price has the present one of the order's kitchen.
     pub(crate) fn price_order(&self, row: &OrderRow) -> Option<Price> {
         let (items, kept) = (&row.body.items, &row.amendment.prices);
-        let complete = || [kept.clone(), self.list_prices(row.standing.kitchen.as_ref(), items)].concat();
+        let complete = || [kept.clone(), self.list_prices(row.find_kitchen(), items)].concat();
         sum_prices(items, kept).or_else(|| sum_prices(items, &complete()))
+    }
+}
+
+impl OrderRow {
+    pub(crate) fn sum_kept_prices(&self) -> Option<Price> {
+        sum_prices(&self.body.items, &self.amendment.prices)
     }
 }
 
 impl Amendment {
     /// Keeps the prices of the items that have none yet. Forgets those of items that the order no longer has or asks for.
-    pub(super) fn keep_prices(&mut self, present: &[Item], new: Vec<(Item, Price)>) {
+    pub(crate) fn keep_prices(&mut self, present: &[Item], new: Vec<(Item, Price)>) {
         let is_wanted =
             |sold: &Item| present.iter().chain(self.requested.iter().flatten()).any(|it| it.is_same_dish(sold));
         self.prices.retain(|(sold, _)| is_wanted(sold));

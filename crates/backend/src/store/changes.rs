@@ -14,6 +14,8 @@ pub(crate) const REVOCATION: &str = "!";
 pub(crate) const RECOVERY: &str = "?";
 /// Special value of `kitchen` for a change that the order's kitchen has reported, and therefore need not hear of.
 pub(crate) const UNHEARD: &str = "~";
+/// Special value of `kitchen`: head office has a request for the kitchen whose ID takes the place of the order.
+pub(crate) const RELAY: &str = "@";
 /// Maximum number of notifications that are read at once.
 pub(crate) const CHANGES_MAX: usize = 10_000;
 

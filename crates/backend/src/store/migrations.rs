@@ -7,7 +7,7 @@ use super::Error;
 use super::access::tokens::FIRST_RELEASE;
 
 /// Schema migrations, in order. Never edit a migration that has been released.
-const MIGRATIONS: [(&str, &str); 13] = [
+const MIGRATIONS: [(&str, &str); 14] = [
     ("the tables", include_str!("schema.sql")),
     ("access control", include_str!("access.sql")),
     ("changes to orders", include_str!("amendments.sql")),
@@ -21,6 +21,7 @@ const MIGRATIONS: [(&str, &str); 13] = [
     ("holds and the days of kitchens", include_str!("clocks.sql")),
     ("orders to finish upgrades", include_str!("upgrades.sql")),
     ("erasures and suspended tokens", include_str!("guests.sql")),
+    ("requests to kitchens", include_str!("relay.sql")),
 ];
 
 /// A statement of migration 2 that must not run, because it would lock out an operator who has no other token.

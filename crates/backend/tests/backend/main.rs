@@ -32,6 +32,7 @@ mod polling;
 mod promises;
 mod reach;
 mod refused_imports;
+mod relay;
 mod renewals;
 mod restoring;
 mod retention;

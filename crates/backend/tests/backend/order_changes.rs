@@ -32,6 +32,7 @@ async fn book(site: &Site, order: &str, wall: u64) -> u16 {
 
 async fn answer_change(line: &mut Line, answered: u64, item: &str, refusal: Option<&str>) {
     let change = Some(ItemReport {
+        sale: Default::default(),
         items: vec![item.parse().unwrap()],
         answered,
         refusal: refusal.map(str::to_owned),

@@ -11,6 +11,7 @@ pub mod access;
 mod alerting;
 mod answer;
 mod extract;
+mod head_office;
 mod middleware;
 mod paths;
 pub mod problems;
@@ -25,7 +26,7 @@ use axum::Router;
 use axum::middleware::from_fn_with_state;
 use tokio::sync::watch;
 
-use brigade_host::task::Task;
+use brigade_host::task::{Task, with_clone};
 
 use crate::config::Config;
 use crate::leader;
@@ -49,10 +50,13 @@ impl Api {
         whole: Option<(Arc<Config>, Arc<Upkeep>)>,
     ) -> Router {
         let api = Self::start(sources, status, whole.unzip());
+        let edge = from_fn_with_state(api.clone(), middleware::edge::edge);
+        let router = routes::build_router().layer(edge).with_state(api.clone());
         if let Some(upkeep) = api.0.upkeep.clone() {
-            let api = api.clone();
+            let parts = (api.clone(), router.clone());
+            Task::restartable("head-office", with_clone(parts, |(api, router)| head_office::serve(api, router))).spawn();
             Task::restartable("alerts", move || alerting::follow(api.clone(), upkeep.clone())).spawn();
         }
-        routes::build_router().layer(from_fn_with_state(api.clone(), middleware::edge::edge)).with_state(api)
+        router
     }
 }

@@ -39,6 +39,8 @@ pub struct Status {
     pub backend: Option<BackendStatus>,
     /// The problem with the main backend, according to the node in charge. Every replica knows it.
     pub backend_problem: Option<BackendProblem>,
+    /// Head office's requests, on their way from the exchange to the API.
+    pub inbox: super::backend_sync::inbox::Inbox,
     /// Number of times this process has taken charge.
     pub tenures: u64,
     /// Number of instructions published by this process, including retransmissions.

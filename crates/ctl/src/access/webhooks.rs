@@ -170,7 +170,11 @@ fn format_webhooks(webhooks: &[WebhookView]) -> String {
             text(w.pending),
             text(w.delivered),
             text(w.failed),
-            text(if w.disabled { "disabled" } else { "enabled" }),
+            match w.paused_for_ms {
+                _ if w.disabled => "disabled".to_owned(),
+                Some(ms) => format!("paused for {}", crate::span(ms)),
+                None => "enabled".to_owned(),
+            },
         ]
     };
     table(["WEBHOOK", "URL", "SHOP", "PENDING", "DELIVERED", "FAILED", "STATE"], webhooks.iter().map(row))

@@ -38,16 +38,16 @@ impl Override {
     }
 }
 
-pub async fn hold(session: &Session, zone: Zone, out: Out<'_>) -> Result<(), Failure> {
-    send(session, "/v1/kitchen/hold", zone, Vec::new(), out).await
+pub async fn hold(session: &Session, zone: Zone, back_in_ms: Option<u64>, out: Out<'_>) -> Result<(), Failure> {
+    send(session, "/v1/kitchen/hold", zone, ZoneBody { back_in_ms, ..ZoneBody::default() }, out).await
 }
 
 pub async fn resume(session: &Session, zone: Zone, owners: &Override, out: Out<'_>) -> Result<(), Failure> {
-    send(session, "/v1/kitchen/resume", zone, owners.owners.clone(), out).await
+    send(session, "/v1/kitchen/resume", zone, ZoneBody { overrides: owners.owners.clone(), ..ZoneBody::default() }, out).await
 }
 
-async fn send(session: &Session, path: &str, zone: Zone, overrides: Vec<String>, out: Out<'_>) -> Result<(), Failure> {
-    let body = json!(ZoneBody { zone: zone.zone.unwrap_or_default(), overrides, ..ZoneBody::default() });
+async fn send(session: &Session, path: &str, zone: Zone, body: ZoneBody, out: Out<'_>) -> Result<(), Failure> {
+    let body = json!(ZoneBody { zone: zone.zone.unwrap_or_default(), ..body });
     let kitchen = session.client.send(Method::POST, path, body).await?;
     session.print(out, &kitchen, |k: &KitchenView| {
         pairs(&[("kitchen", text(&k.kitchen)), ("held", describe_zones(k))]) + warn_if_held(&k.holds)

@@ -6,10 +6,13 @@ use brigade_api::kitchen::status::{BackendProblem, CapacityView, KitchenView};
 
 use crate::devices::holds;
 use crate::output::table::pairs;
-use crate::{Failure, Out, Session, span, text};
+use crate::{Failure, Out, Session, chain, span, text};
 
 pub async fn run(session: &Session, out: Out<'_>) -> Result<(), Failure> {
-    let answer = session.client.get("/v1/kitchen").await?;
+    let answer = match session.client.get("/v1/kitchen").await {
+        Err(failure) if failure.lacks_route() && !session.client.is_relayed() => return chain::show_status(session, out).await,
+        answer => answer?,
+    };
     // The headline is optional: shop tokens are not allowed to read it.
     let headline = session.client.get_as("/v1/headline").await.map(|headline: Headline| text(headline.text) + "\n\n");
     session.print(out, &answer, |kitchen| headline.unwrap_or_default() + &show(kitchen))

@@ -23,6 +23,7 @@ use super::confirm::Confirm;
 use super::{Failure, Out, Session, parse, span, text};
 use crate::output::table::{pairs, table};
 use crate::output::time::time;
+use crate::output::zone::name_zone;
 use allergies::AllergyOptions;
 use item::Pizzas;
 use names::resolve_order;
@@ -51,6 +52,9 @@ pub enum Orders {
         /// Words to search for.
         #[arg(required = true)]
         words: Vec<String>,
+        /// Maximum number of orders to show.
+        #[arg(long, default_value_t = LIMIT)]
+        limit: u32,
     },
     /// Erase the guest's name, phone number, notes and allergy from a closed order.
     ///
@@ -189,13 +193,13 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
             let cursor = cursor.map_or(String::new(), |c| format!("&cursor={c}"));
             let path = format!("/v1/orders?status={}&limit={limit}{cursor}", escape(&status));
             let page = session.client.get(&path).await?;
-            session.print(out, &page, list)
+            session.print(out, &page, |view| list(view, &page))
         }
-        Orders::Find { words } => {
+        Orders::Find { words, limit } => {
             let words = words.join(" ");
-            let found = find_orders(session, &words).await?;
+            let found = find_orders(session, &words, limit as usize).await?;
             let refused = if session.json { String::new() } else { imports::describe_found(session, &words).await };
-            session.print(out, &found, |page| list(page) + &refused)
+            session.print(out, &found, |page| list(page, &found) + &refused)
         }
         Orders::Erase { id, confirm } => {
             let id = resolve_order(session, &id).await?;
@@ -256,18 +260,24 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
     }
 }
 
-/// Returns all matches as one page. Each request searches only a part of the orders.
-async fn find_orders(session: &Session, words: &str) -> Result<Value, Failure> {
+/// Returns the newest matches as one page. Each request searches only a part of the orders.
+async fn find_orders(session: &Session, words: &str, limit: usize) -> Result<Value, Failure> {
     let mut found = Vec::new();
     let mut cursor = String::new();
     loop {
-        let page = session.client.get(&format!("/v1/orders?limit=500&search={}{cursor}", escape(words))).await?;
-        found.extend(page["items"].as_array().into_iter().flatten().cloned());
-        match page["next"].as_str() {
+        let wanted = (limit + 1 - found.len()).min(500);
+        let page = session.client.get(&format!("/v1/orders?limit={wanted}&search={}{cursor}", escape(words))).await?;
+        found.extend(super::raw_items(&page).iter().cloned());
+        match page["next"].as_str().filter(|_| found.len() <= limit) {
             Some(next) => cursor = format!("&cursor={}", escape(next)),
-            None => return Ok(json!({ "items": found, "next": null })),
+            None => break,
         }
     }
+    if found.len() > limit {
+        eprintln!("brigade ctl: more than {limit} orders match: add words, or raise --limit");
+        found.truncate(limit);
+    }
+    Ok(json!({ "items": found, "next": null }))
 }
 
 fn sign_rejection(session: &Session) -> Result<serde_json::Value, Failure> {
@@ -287,7 +297,7 @@ async fn show(session: &Session, id: &str, out: Out<'_>) -> Result<(), Failure> 
     })
 }
 
-fn list(page: &OrderPage) -> String {
+fn list(page: &OrderPage, json: &Value) -> String {
     let row = |o: &OrderView| {
         let due = if o.promised_in_ms.is_none() { time(&o.ended_at) } else { span(o.promised_in_ms) };
         [
@@ -301,14 +311,46 @@ fn list(page: &OrderPage) -> String {
             describe_guest(o),
         ]
     };
-    let rows = table(
-        ["ORDER", "NUMBER", "STATUS", "PIZZAS", "PLACED", "EXPECTED", "DUE/ENDED", "GUEST"],
-        page.items.iter().map(row),
-    );
+    let rows = match is_of_backend(&json["items"][0]) {
+        true => list_for_chain(page, json),
+        false => table(
+            ["ORDER", "NUMBER", "STATUS", "PIZZAS", "PLACED", "EXPECTED", "DUE/ENDED", "GUEST"],
+            page.items.iter().map(row),
+        ),
+    };
     match &page.next {
         Some(next) => format!("{rows}Next page: --cursor {next}\n"),
         None => rows,
     }
+}
+
+fn is_of_backend(order: &Value) -> bool {
+    order["client"].is_string()
+}
+
+/// Each kitchen has its own numbers, and may have its own time zone.
+fn list_for_chain(page: &OrderPage, json: &Value) -> String {
+    let row = |(o, json): (&OrderView, &Value)| {
+        [
+            text(&o.id),
+            text(&json["kitchen"]),
+            text(o.daily_number),
+            describe_status(o),
+            text(o.items.len()),
+            describe_total(json),
+            time(&o.placed_at),
+            time(&o.promised_at),
+            describe_guest(o),
+        ]
+    };
+    let head = ["ORDER", "KITCHEN", "NUMBER", "STATUS", "ITEMS", "TOTAL", "PLACED", "PROMISED", "GUEST"];
+    let rows = table(head, page.items.iter().zip(super::raw_items(json)).map(row));
+    format!("{rows}Times are in {}.\n", name_zone())
+}
+
+fn describe_total(order: &Value) -> String {
+    let total = order["total"]["amount"].as_u64().zip(order["total"]["currency"].as_str());
+    text(total.map(|(amount, currency)| brigade_kitchen::prices::format_money(amount, currency)))
 }
 
 fn print_order(session: &Session, out: Out<'_>, order: &Value) -> Result<(), Failure> {
@@ -333,6 +375,9 @@ fn describe(o: &OrderView, json: &Value) -> String {
         ("ended", describe_end(o)),
         ("reason", text(&o.reason)),
     ];
+    if is_of_backend(json) {
+        lines.extend([("kitchen", text(&json["kitchen"])), ("total", describe_total(json)), ("time zone", name_zone())]);
+    }
     let handover = ["destination", "table", "phone"].map(|field| (field, &json[field]));
     lines.extend(handover.into_iter().filter(|(_, value)| !value.is_null()).map(|(field, value)| (field, text(value))));
     lines.extend(allergies::describe_allergy(json));

@@ -4,7 +4,6 @@ use std::cell::RefCell;
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use reqwest::header::HeaderMap;
 
 tokio::task_local! {
     static SHOWN: RefCell<Shown>;
@@ -21,9 +20,8 @@ pub async fn follow_kitchen<T>(command: impl Future<Output = T>) -> (T, Option<S
     SHOWN.scope(RefCell::default(), async { (command.await, SHOWN.with(|shown| describe(&shown.borrow()))) }).await
 }
 
-pub(crate) fn learn_zone(headers: &HeaderMap) {
-    let name = headers.get("brigade-time-zone").and_then(|name| name.to_str().ok());
-    if let Some(zone) = name.and_then(|name| TimeZone::get(name).ok()) {
+pub(crate) fn learn_zone(name: &str) {
+    if let Ok(zone) = TimeZone::get(name) {
         // Other commands than `ctl` use its client too, and print no times.
         let _ = SHOWN.try_with(|shown| shown.borrow_mut().kitchen = Some(zone));
     }
@@ -36,6 +34,12 @@ pub(crate) fn use_zone() -> TimeZone {
         shown.kitchen.clone()
     });
     kitchen.ok().flatten().unwrap_or_else(TimeZone::system)
+}
+
+/// Names the zone of the printed times, such as `Europe/Berlin`.
+pub(crate) fn name_zone() -> String {
+    let zone = use_zone();
+    zone.iana_name().map_or_else(|| format!("UTC{}", zone.to_offset(Timestamp::now())), str::to_owned)
 }
 
 fn describe(shown: &Shown) -> Option<String> {

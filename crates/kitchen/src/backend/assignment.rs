@@ -1,5 +1,7 @@
 //! Message types for the main backend, and the kitchen's view of the backend's state.
 
+use std::collections::BTreeSet;
+
 use brigade_types::sale::Sale;
 use serde::{Deserialize, Serialize};
 
@@ -44,6 +46,9 @@ pub struct BackendAnswer {
     /// Present once after a restore, when the backend has sent the READY orders again. Since rules version 12.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub since_backup: Option<SinceBackup>,
+    /// The orders that no other kitchen could take. Since rules version 12.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub staying: BTreeSet<OrderId>,
 }
 
 /// The backend's knowledge of the counter since the backup.
@@ -126,6 +131,12 @@ pub struct BackendStanding {
     /// True from a restore until the backend has listed the orders that it has as READY.
     #[serde(skip_serializing_if = "crate::is_zero")]
     pub needs_ready: bool,
+    /// The orders that no other kitchen could take, according to the last response.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub staying: BTreeSet<OrderId>,
+    /// The kitchen time at which staff expect the present hold to end.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pause_ends_at: Option<Millis>,
     /// Number of outcomes dropped because the feed was full. Only escalations and kitchen status changes are ever dropped.
     pub dropped: u64,
 }

@@ -9,6 +9,8 @@
 //! while without the backend. Once the lease has expired, no more backend orders are started, but those already started are
 //! finished.
 
+use brigade_types::sale::Sale;
+
 use super::assignment::{AssignedOrder, Assignment, BackendAnswer};
 use super::feed::News;
 use crate::command::{NewOrder, PROMISE_MS_MAX, Reply, Source};
@@ -35,6 +37,12 @@ pub(crate) fn follow_backend(
     // Process revocations before acknowledgements. Otherwise, an acknowledgement could allow an order to start even though it now
     // belongs to another kitchen.
     for (order, assignment) in &answer.revoked {
+        let cancellation = answer.cancelled.iter().find(|(id, number, _)| (id, number) == (order, assignment));
+        let is_unstarted = kitchen.orders.get(order).is_some_and(|it| it.is_assigned(*assignment) && it.is_returnable());
+        if let Some((_, _, reason)) = cancellation.filter(|_| is_unstarted && kitchen.rules().keeps_books()) {
+            // If this is refused, the revocation closes the order.
+            drop(orders::cancel_order(kitchen, order, reason, archive));
+        }
         revoke(kitchen, order, *assignment);
     }
     acknowledge_upto(kitchen, answer.acknowledged);
@@ -118,7 +126,9 @@ fn describe_order(assigned: &AssignedOrder, promise_ms: Millis) -> NewOrder {
 }
 
 fn add_assigned_order(kitchen: &mut Kitchen, assigned: &AssignedOrder, new: &NewOrder, archive: &dyn Archive) {
-    orders::add_order(kitchen, new, Some(Assignment::new(assigned.assignment)), None, &assigned.sale);
+    let find_old_number = || orders::numbering::find_kept_number(kitchen, &archived_order(archive, &new.id)?.order);
+    let sale = Sale { daily_number: assigned.sale.daily_number.or_else(find_old_number), ..assigned.sale.clone() };
+    orders::add_order(kitchen, new, Some(Assignment::new(assigned.assignment)), None, &sale);
     kitchen.orders.keep_receipt(&new.id, &assigned.receipt);
     if assigned.is_restored || assigned.ready_age_ms.is_some() {
         kitchen.orders.note_restored(&new.id);

@@ -61,6 +61,9 @@ pub enum News {
         /// The guest's allergy.
         #[serde(default, skip_serializing_if = "crate::is_zero")]
         allergy: crate::allergens::Allergy,
+        /// The price of each different item. Since rules version 12.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        prices: Vec<(crate::Item, crate::dish::Price)>,
     },
     /// The kitchen is about to start a backend order. It will not start the order until the backend has acknowledged this notification.
     Starting { order: OrderId, assignment: u64 },
@@ -137,6 +140,7 @@ impl Feed {
     pub(super) fn note_answer(&mut self, answer: &BackendAnswer) {
         let standing = &mut self.standing;
         standing.known = true;
+        standing.staying.clone_from(&answer.staying);
         standing.needs_ready &= answer.since_backup.is_none();
         standing.lease_until = standing.lease_until.max(answer.lease_until);
         standing.logged = standing.logged.max(answer.logged.unwrap_or(0));
@@ -144,6 +148,18 @@ impl Feed {
             standing.configuration = followed.clone();
             standing.needs_baseline = false;
         }
+    }
+
+    pub(crate) fn must_stay(&self, order: &OrderId) -> bool {
+        self.standing.staying.contains(order)
+    }
+
+    pub(crate) fn pause_ends_at(&self) -> Option<Millis> {
+        self.standing.pause_ends_at
+    }
+
+    pub(crate) fn set_pause_end(&mut self, at: Option<Millis>) {
+        self.standing.pause_ends_at = at;
     }
 
     /// Asks the backend for the recipes that the kitchen has applied. After a refusal, it is unknown which those are.

@@ -61,6 +61,7 @@ pub(crate) fn check_epoch(kitchen: &Kitchen, entry: &Entry) -> Result<(), Denial
         | Command::DirectDevice { .. }
         | Command::DecideIncident { .. }
         | Command::ClaimIncident { .. }
+        | Command::AnnouncePause { .. }
         | Command::ChangeGuests(_)
         | Command::RemakePizza { .. }
         | Command::AddToken { .. }

@@ -223,6 +223,7 @@ fn describe(command: &Command) -> Option<Description> {
         Command::DecideIncident { incident, decision, .. } => {
             Some(("decide_incident", format!("incidents/{incident}"), Some(describe_decision(decision))))
         }
+        Command::AnnouncePause { .. } => plain("announce_pause", "kitchen".to_owned()),
         Command::ClaimIncident { incident } => plain("claim_incident", format!("incidents/{incident}")),
         Command::ChangeGuests(GuestChange::Erase { order } | GuestChange::EraseForBackend { order }) => {
             plain("erase_guest", format!("orders/{order}"))

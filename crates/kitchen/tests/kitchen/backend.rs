@@ -136,6 +136,49 @@ fn returned_order_can_be_assigned_again() {
 }
 
 #[test]
+fn hold_keeps_order_while_it_can_be_on_time() {
+    for (announced_ms, kept_ms) in [(None, 1_200_000), (Some(600_000), 1_200_000), (Some(1_800_000), 5_000)] {
+        let mut line = line();
+        line.assign("o1", &["plain"], 1);
+        hold(&mut line, true);
+        announced_ms.map(|duration_ms| line.request(Command::AnnouncePause { duration_ms }));
+        line.pass(kept_ms);
+        assert_eq!(status(&line, "o1"), Some(OrderStatus::Accepted), "{announced_ms:?}");
+        line.pass(if kept_ms > 5_000 { 599_000 } else { 60_000 });
+        assert_eq!(status(&line, "o1"), Some(OrderStatus::Returned), "{announced_ms:?}");
+        line.assert_sound();
+    }
+}
+
+#[test]
+fn order_that_no_other_kitchen_could_take_stays_through_breakdown() {
+    let mut line = line();
+    line.assign("o1", &["plain"], 1);
+    line.direct("b1", brigade_kitchen::Directive::Maintain);
+    let staying = ["o1".parse().unwrap()].into();
+    line.tenure(Command::FollowBackend(BackendAnswer { staying, ..BackendAnswer::default() }));
+    line.pass(600_000);
+    assert_eq!(status(&line, "o1"), Some(OrderStatus::Accepted));
+    line.apply_backend_answer(0);
+    line.pass(1_000);
+    assert_eq!(status(&line, "o1"), Some(OrderStatus::Returned));
+    line.assert_sound();
+}
+
+#[test]
+fn returned_order_gets_its_number_back() {
+    let mut line = line();
+    let read_number = |line: &Line, id: &str| line.kitchen().order(&id.parse().unwrap()).unwrap().daily_number;
+    line.assign("o1", &["plain"], 1);
+    let revoked = vec![("o1".parse().unwrap(), 1)];
+    line.tenure(Command::FollowBackend(BackendAnswer { revoked, ..BackendAnswer::default() }));
+    line.assign("o2", &["plain"], 1);
+    line.assign("o1", &["plain"], 2);
+    assert_eq!(["o1", "o2"].map(|id| read_number(&line, id)), [1, 2]);
+    line.assert_sound();
+}
+
+#[test]
 fn assignment_conflicting_with_local_order_is_returned() {
     let mut line = line();
     acknowledge_all(&mut line);

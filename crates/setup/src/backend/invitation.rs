@@ -32,7 +32,7 @@ pub(crate) fn route_authority(options: &Options) -> Result<Router> {
     Ok(read_authority(options)?.map(|pem| Router::new().route(CA_PATH, serve(pem))).unwrap_or_default())
 }
 
-fn read_authority(options: &Options) -> Result<Option<String>> {
+pub(super) fn read_authority(options: &Options) -> Result<Option<String>> {
     let read =
         |path: PathBuf| brigade_host::input::read_text(&path).with_context(|| format!("can't read {}", path.display()));
     options.tls_authority.as_ref().map(|dir| read(dir.join(CA))).transpose()

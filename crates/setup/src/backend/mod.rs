@@ -5,8 +5,10 @@ pub(crate) mod file;
 pub(super) mod identity;
 mod init;
 pub(super) mod invitation;
+pub(super) mod local;
 pub(super) mod recovery;
 mod restore;
+mod shop;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -70,6 +72,8 @@ enum Command {
         #[arg(long, value_name = "DURATION", default_value = "24h", value_parser = tokens::parse_life_ms)]
         expires_in: u64,
     },
+    /// Connect a shop, and print its settings
+    Shop(shop::Args),
     /// Create an API token and print it
     ///
     /// The command writes directly to the database, so it works whether or not the backend is running.
@@ -175,6 +179,7 @@ pub async fn run(args: Args) -> ExitCode {
         Some(Command::Token { role, name, expires_in, group }) => {
             print_token(options, role, name, expires_in, group).await
         }
+        Some(Command::Shop(args)) => shop::connect(options, args).await,
         Some(Command::Tokens) => list_tokens(options).await,
         Some(Command::Revoke { id, confirm }) => revoke_token(options, id, &confirm).await,
         Some(Command::Register { kitchen, token_file }) => register(options, kitchen, token_file.as_deref()).await,

@@ -33,17 +33,20 @@ pub fn describe_change(body: &WebhookBody, url: &Url) -> String {
 }
 
 /// Creates the API view of a webhook. The `generated` parameter is the secret that the current request created, if any. The view
-/// includes the webhook's secret only if that secret equals `generated`.
+/// includes the webhook's secret only if that secret equals `generated`. `now` is on the clock of `Delivery::due_at`.
 pub fn build_webhook_view(
     webhook: &Webhook,
     [pending, delivered, failed]: [u64; 3],
     generated: Option<&Secret>,
     endpoint: &Endpoint,
+    now: u64,
 ) -> WebhookView {
     let Webhook { id, url, shop, secret } = webhook.clone();
     let secret = generated.filter(|generated| **generated == secret).map(format_secret);
     let headers = endpoint.headers.0.keys().cloned().collect();
-    WebhookView { id, url, shop, pending, delivered, failed, disabled: endpoint.is_disabled, headers, secret }
+    let disabled = endpoint.is_disabled;
+    let paused_for_ms = endpoint.paused_until.checked_sub(now).filter(|ms| *ms > 0);
+    WebhookView { id, url, shop, pending, delivered, failed, disabled, paused_for_ms, headers, secret }
 }
 
 /// Selects a page of the delivery log.

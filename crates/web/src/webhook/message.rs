@@ -7,17 +7,34 @@ use sha2::Sha256;
 
 use brigade_api::rfc3339;
 use brigade_api::webhook::{WebhookMessage, WebhookOrder};
-use brigade_types::webhook::{Delivery, Notice, Secret};
+use brigade_types::webhook::{Content, Delivery, Notice, Secret};
 
 use super::services::{Service, escape_entities};
 
 pub(crate) fn build_message(delivery: &Delivery) -> WebhookMessage {
-    let Notice { order, status, wall, reason, kitchen, display_number, reference } = delivery.notice.clone();
-    WebhookMessage {
-        r#type: if delivery.notice.is_alert() { status.clone() } else { format!("order.{}", status.to_lowercase()) },
-        timestamp: rfc3339(wall),
-        data: WebhookOrder { id: order, status, sequence: delivery.number, reason, kitchen, display_number, reference },
-    }
+    let Notice { order, status, wall, reason, kitchen, display_number, reference, content } = delivery.notice.clone();
+    let Content { daily_number, items, total, is_change, total_before } = *content.unwrap_or_default();
+    let totals = total.as_ref().zip(total_before).filter(|(new, old)| new.currency == old.currency);
+    let difference = totals.map(|(new, old)| i64::from(new.amount) - i64::from(old.amount));
+    let r#type = match () {
+        () if delivery.notice.is_alert() => status.clone(),
+        () if is_change => "order.changed".to_owned(),
+        () => format!("order.{}", status.to_lowercase()),
+    };
+    let data = WebhookOrder {
+        id: order,
+        status,
+        sequence: delivery.number,
+        reason,
+        kitchen,
+        display_number,
+        reference,
+        daily_number,
+        items,
+        total,
+        difference,
+    };
+    WebhookMessage { r#type, timestamp: rfc3339(wall), data }
 }
 
 /// Returns the body of a request. An alert repeats its text at the top level, where Slack's incoming webhooks require it.
@@ -50,6 +67,6 @@ pub fn sign_message(secret: &Secret, id: &str, timestamp_s: u64, body: &str) -> 
     format!("v1,{}", BASE64_STANDARD.encode(mac.finalize().into_bytes()))
 }
 
-pub(crate) fn format_secret(secret: &Secret) -> String {
+pub fn format_secret(secret: &Secret) -> String {
     format!("whsec_{}", BASE64_STANDARD.encode(secret.0))
 }

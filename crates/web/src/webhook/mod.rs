@@ -5,6 +5,7 @@
 //! of the handlers that both APIs share.
 
 pub mod alerts;
+mod allowance;
 pub mod api;
 mod damper;
 mod dispatch;
@@ -19,7 +20,7 @@ mod targets;
 
 pub use damper::Damper;
 pub use dispatch::{IN_FLIGHT_MAX, Job, Queue, dispatch, send_due};
-pub use message::sign_message;
+pub use message::{format_secret, sign_message};
 pub use problems::{ProblemList, Problems, Severity, describe_upkeep};
 pub use sender::Sender;
 pub use services::{SERVICE_PREFIX, SERVICES};

@@ -8,7 +8,9 @@ use parking_lot::Mutex;
 
 use brigade_types::webhook::{AlertLog, Delivery, DeliveryState, Endpoint, Notice, Retry, SendResult};
 
-use super::alerts::{Alert, HEARTBEAT, Receiver};
+use super::alerts::{Alert, HEARTBEAT, Receiver, is_urgent};
+use super::allowance::Allowance;
+use super::services::SERVICE_PREFIX;
 use super::{Job, Queue};
 
 /// Longest pause between attempts, unless the receiver asks for a longer one. An alarm is of no use ten minutes later.
@@ -45,6 +47,7 @@ struct Channel {
     waiting: BTreeMap<String, Delivery>,
     /// The last attempt of each topic, until the caller has stored it.
     latest: BTreeMap<String, Attempt>,
+    allowance: Allowance,
 }
 
 impl Outbox {
@@ -124,6 +127,9 @@ impl Outbox {
             delivery.due_at = delivery.due_at.min(now + PAUSE_MS_MAX);
             channel.hold.postpone(delivery, retry, now);
         }
+        if result.is_delivered && !is_urgent(&notice) {
+            channel.allowance.count_message(now);
+        }
         // The next heartbeat comes soon enough.
         let is_over = |topic: &str, delivery: &Delivery| {
             delivery.state != DeliveryState::Pending || (topic == HEARTBEAT && delivery.attempts > 0)
@@ -142,7 +148,21 @@ impl Channel {
             hold: Endpoint::default(),
             waiting: BTreeMap::new(),
             latest: BTreeMap::new(),
+            allowance: Allowance::default(),
         }
+    }
+
+    /// Puts the urgent messages first. A service gets one message at a time, because it answers a burst with a pause.
+    fn list_due(&self, now: u64) -> Vec<Job> {
+        let webhook = &self.receiver.0;
+        let has_room = self.allowance.has_room(&webhook.url, now);
+        let is_due = |delivery: &&Delivery| delivery.due_at <= now && (has_room || is_urgent(&delivery.notice));
+        let mut due = Vec::from_iter(self.waiting.values().filter(is_due));
+        due.sort_by_key(|delivery| (!is_urgent(&delivery.notice), delivery.notice.wall));
+        if webhook.url.split_once('#').is_some_and(|(_, fragment)| fragment.starts_with(SERVICE_PREFIX)) {
+            due.truncate(1);
+        }
+        due.into_iter().map(|delivery| Job { webhook: webhook.clone(), delivery: delivery.clone() }).collect()
     }
 
     fn queue(&mut self, notice: Notice) {
@@ -178,11 +198,7 @@ impl Queue for Outbox {
         let channels = self.0.lock();
         let now = channels.now_ms;
         let is_open = |channel: &&Channel| channel.hold.takes_messages(now) && channel.receiver.1.takes_messages(now);
-        let list = |channel: &Channel| -> Vec<Job> {
-            let due = channel.waiting.values().filter(|delivery| delivery.due_at <= now);
-            due.map(|delivery| Job { webhook: channel.receiver.0.clone(), delivery: delivery.clone() }).collect()
-        };
-        Ok(channels.by_id.values().filter(is_open).flat_map(list).collect())
+        Ok(channels.by_id.values().filter(is_open).flat_map(|channel| channel.list_due(now)).collect())
     }
 
     async fn claim_job(&self, Job { webhook, delivery }: &Job) -> Result<bool, Infallible> {
@@ -239,6 +255,24 @@ mod tests {
             !due.is_empty()
         };
         (0..600).filter(attempt).collect()
+    }
+
+    #[test]
+    fn warnings_leave_room_for_alarms_at_a_rationed_service() {
+        let outbox = Outbox::default();
+        let mut sent = BTreeMap::<String, u32>::new();
+        for minute in 0..24 * 60 {
+            outbox.follow_receivers(&[describe_phone("https://ntfy.sh/topic#service=ntfy")], minute * 60_000);
+            for kind in ["kitchen.warning", "kitchen.alarm"] {
+                outbox.queue("phone", Alert::new(kind, "k", "").reporting(&format!("#{kind}"), "state"));
+            }
+            while let Ok([job]) = block_on(outbox.list_due()).as_deref() {
+                let result = SendResult { wall: 0, is_delivered: true, text: String::new() };
+                outbox.record(job, Endpoint::default(), result, Retry::default());
+                *sent.entry(job.delivery.notice.status.clone()).or_default() += 1;
+            }
+        }
+        assert_eq!((sent["kitchen.alarm"], sent["kitchen.warning"]), (24 * 60, 95));
     }
 
     fn alarm(second: u64) -> &'static str {

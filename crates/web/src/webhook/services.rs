@@ -35,10 +35,17 @@ impl Service {
         Ok(Some(Self::ALL[at]))
     }
 
-    /// Without `wait`, Discord reports no error for a message that it has failed to save.
+    /// Without `wait`, Discord reports no error for a message that it has failed to save. Without a version, its `Retry-After` has
+    /// milliseconds instead of seconds.
     pub(crate) fn complete_url(self, url: &mut Url) {
-        if self == Self::Discord && url.query_pairs().all(|(name, _)| name != "wait") {
+        if self != Self::Discord {
+            return;
+        }
+        if url.query_pairs().all(|(name, _)| name != "wait") {
             url.query_pairs_mut().append_pair("wait", "true");
+        }
+        if let Some(rest) = url.path().strip_prefix("/api/webhooks/") {
+            url.set_path(&format!("/api/v10/webhooks/{rest}"));
         }
     }
 

@@ -8,7 +8,8 @@ use crate::access::Caller;
 use crate::api::problems::{Kind, Problem};
 
 /// Operations on the kitchen in the path, which must be in the group.
-const ON_ONE_KITCHEN: [&str; 6] = [
+const ON_ONE_KITCHEN: [&str; 7] = [
+    "relay_request",
     "show_kitchen",
     "show_kitchen_menu",
     "change_kitchen",

@@ -35,7 +35,10 @@ pub(crate) async fn guard(
         return Ok(next.run(request).await);
     };
     // An exchange is judged again once its content is known.
-    backend.core.admit(if action == "exchange" { Priority::Outcome } else { Priority::Order })?;
+    // A platform signs an order that is paid for, and repeats it only briefly, so that is never shed.
+    if action != "import_order" || bearer(request.headers()).is_some() {
+        backend.core.admit(if action == "exchange" { Priority::Outcome } else { Priority::Order })?;
+    }
     let (mut parts, body) = request.into_parts();
     let (found, body) = match bearer(&parts.headers) {
         Some(secret) => (backend.tokens.identify(secret).await?, body),

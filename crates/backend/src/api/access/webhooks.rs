@@ -60,7 +60,7 @@ pub(crate) async fn put(
     if !operator.is_root() {
         return Err(Problem::new(
             Kind::Forbidden,
-            "this request needs the root token: configure operator_token, and use it",
+            "this request needs the root token, which is operator_token in the backend's configuration",
         ));
     }
     check_new_id(&id)?;
@@ -129,7 +129,7 @@ pub(crate) async fn test_alerts(
         backend.store().write(move |c| Box::pin(store::record_alert(c, attempt, false))).await?;
     }
     describe_failures(&failed).map_or(Ok(()), |why| Err(Problem::new(Kind::WebhookTarget, why)))?;
-    let items = receivers.iter().map(|(webhook, endpoint)| build_webhook_view(webhook, [0; 3], None, endpoint));
+    let items = receivers.iter().map(|(webhook, endpoint)| build_webhook_view(webhook, [0; 3], None, endpoint, wall_ms()));
     Ok(JsonBody(Webhooks { items: items.collect() }))
 }
 
@@ -200,5 +200,5 @@ async fn describe_webhook(
     generated: Option<&Secret>,
 ) -> Result<WebhookView, Problem> {
     let endpoint = backend.store().read_endpoint(webhook).await?.unwrap_or_default();
-    Ok(build_webhook_view(webhook, backend.store().count_deliveries(&webhook.id).await?, generated, &endpoint))
+    Ok(build_webhook_view(webhook, backend.store().count_deliveries(&webhook.id).await?, generated, &endpoint, wall_ms()))
 }

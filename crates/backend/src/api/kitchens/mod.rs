@@ -2,6 +2,7 @@
 
 pub(crate) mod escalations;
 pub(crate) mod exchange;
+pub(crate) mod requests;
 pub(crate) mod upgrades;
 
 use axum::extract::State;

@@ -79,7 +79,7 @@ pub(crate) async fn show(State(backend): State<Backend>, Operator(_): Operator) 
     stored(&backend, "").await
 }
 
-/// `PUT /v1/configuration`: replaces the configuration for all kitchens. With `If-Match`, fails if the version has changed.
+/// `PUT /v1/configuration`: replaces the configuration for all kitchens. With `If-Match` or `version`, fails if that is outdated.
 #[utoipa::path(
     put,
     path = "/v1/configuration",
@@ -169,10 +169,13 @@ async fn replace(
 ) -> Result<Response, Problem> {
     let (headers, bytes) = brigade_web::extract::body(request, &()).await?;
     // A client may send back the response to its last request.
-    let document: Document =
-        brigade_web::extract::parse_edited_json(&headers, &bytes, |fields| fields.remove("warnings").is_some())?;
+    let mut version = None;
+    let document: Document = brigade_web::extract::parse_edited_json(&headers, &bytes, |fields| {
+        version = fields.get("version").and_then(serde_json::Value::as_u64);
+        fields.remove("warnings").is_some() | version.and_then(|_| fields.remove("version")).is_some()
+    })?;
     let mut document = document.with_whole_numbers();
-    let expected = expected(&headers)?;
+    let expected = expected(&headers)?.or(version);
     backend.configurations.complete_recipes(kitchen, &mut document.recipes).await?;
     backend.configurations.check_document(kitchen, &document).await?;
     let present = backend.store().configuration(kitchen.map_or("", protocol::Id::as_str)).await?;

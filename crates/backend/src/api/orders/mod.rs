@@ -33,7 +33,7 @@ use super::access::groups::check_kitchen;
 use super::access::requester::{Word, add_word};
 use super::problems::{Kind, Problem};
 use super::views::{OrderView, describe_order, describe_revision};
-use priced::{PricedOrder, PricedQuote};
+use priced::PricedQuote;
 
 /// `PUT /v1/orders/{id}`: places an order. Returns 201 for a new order, and 200 if the same request is repeated.
 #[utoipa::path(
@@ -44,8 +44,8 @@ use priced::{PricedOrder, PricedQuote};
     params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client.")),
     request_body = NewOrder,
     responses(
-        (status = 201, body = PricedOrder),
-        (status = 200, body = PricedOrder),
+        (status = 201, body = OrderView),
+        (status = 200, body = OrderView),
     ),
     extensions(("x-problems" = json!([
         Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::IdempotencyKeyReused, Kind::CapacityExceeded, Kind::NoKitchen,
@@ -66,7 +66,7 @@ pub(crate) async fn place(
     check_kitchen(&client, body.kitchen.as_ref())?;
     let (row, created) = backend.orders.place(id, body, &client.holder.owner(), entry).await?;
     let status = if created { StatusCode::CREATED } else { StatusCode::OK };
-    let mut response = (status, JsonBody(PricedOrder::of(&row, &backend))).into_response();
+    let mut response = (status, JsonBody(describe_order(&row, &backend))).into_response();
     if let Some(location) = brigade_web::locate_order(&method, row.id.as_str()) {
         response.headers_mut().insert(header::LOCATION, location);
     }
@@ -82,8 +82,8 @@ pub(crate) async fn place(
     params(("Idempotency-Key" = protocol::Id, Header, description = "Order ID, chosen by the client. Retries must use the same ID.")),
     request_body = NewOrder,
     responses(
-        (status = 201, body = PricedOrder),
-        (status = 200, body = PricedOrder),
+        (status = 201, body = OrderView),
+        (status = 200, body = OrderView),
     ),
     extensions(("x-problems" = json!([
         Kind::MissingIdempotencyKey, Kind::BadId, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::IdempotencyKeyReused,
@@ -122,7 +122,7 @@ pub(crate) struct ShowQuery {
     operation_id = "show_order",
     tag = "orders",
     params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client."), ShowQuery),
-    responses((status = 200, body = PricedOrder)),
+    responses((status = 200, body = OrderView)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::TooManyStreams]))),
 )]
 pub(crate) async fn show(
@@ -130,7 +130,7 @@ pub(crate) async fn show(
     Client(client): Client,
     Id(id): Id<protocol::Id>,
     Query(query): Query<ShowQuery>,
-) -> Result<JsonBody<PricedOrder>, Problem> {
+) -> Result<JsonBody<OrderView>, Problem> {
     let wait_s = query.wait.unwrap_or(0);
     if wait_s > follow::WAIT_S_MAX {
         return Err(Problem::new(Kind::BadQuery, format!("wait must be at most {} seconds", follow::WAIT_S_MAX)));
@@ -139,7 +139,7 @@ pub(crate) async fn show(
         Some(revision) => follow::wait_for(&backend, &client, &id, revision, wait_s).await?,
         None => find(&backend, &client, &id).await?,
     };
-    Ok(JsonBody(PricedOrder::of(&row, &backend)))
+    Ok(JsonBody(describe_order(&row, &backend)))
 }
 
 /// `POST /v1/orders/{id}/cancellation`: cancels an order.

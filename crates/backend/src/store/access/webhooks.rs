@@ -67,7 +67,7 @@ impl Store {
 
 /// Adds or changes a webhook. An existing one keeps its secret, unless `rotate_secret` is set.
 /// If there are `headers`, they replace those that the receiver requires.
-pub(crate) async fn put_webhook(
+pub async fn put_webhook(
     connection: &mut AnyConnection,
     mut new: Webhook,
     rotate_secret: bool,

@@ -4,6 +4,7 @@ pub(crate) mod claims;
 pub(crate) mod escalations;
 pub(crate) mod ledger;
 pub(crate) mod profiles;
+pub(crate) mod relayed;
 pub(crate) mod renewal;
 pub(crate) mod upgrades;
 

@@ -136,17 +136,23 @@ fn write_selection(filter: &OrderFilter, has_kitchen: bool, has_owner: bool) -> 
         None => "$6 = '' AND $7 = ''",
     };
     let page = "ORDER BY placed_wall DESC, id DESC LIMIT $4";
-    let select = |state: &str| {
+    let select = |state: &str, kitchen: &str| {
         format!(
             "SELECT * FROM orders WHERE {state}{kitchen} AND {owner} AND {group} AND placed_wall BETWEEN $8 AND $3 \
              AND (placed_wall < $3 OR id < $2) {page}"
         )
     };
     if filter.states.is_empty() && !has_kitchen && !has_owner {
-        return select("");
+        return select("", kitchen);
     }
     let states = State::ALL.into_iter().filter(|state| filter.states.is_empty() || filter.states.contains(state));
-    let parts: Vec<String> =
-        states.map(|state| format!("SELECT * FROM ({}) AS part", select(&format!("state = '{state}' AND ")))).collect();
+    let mut parts = Vec::new();
+    for state in states {
+        // An order that the backend has closed belongs to the kitchen that had it last.
+        let is_unassigned = filter.kitchen.is_some() && matches!(state, State::Cancelled | State::Failed);
+        for kitchen in [kitchen].into_iter().chain(is_unassigned.then_some("kitchen = '' AND returned_by = $1")) {
+            parts.push(format!("SELECT * FROM ({}) AS part", select(&format!("state = '{state}' AND "), kitchen)));
+        }
+    }
     format!("SELECT * FROM ({}) AS parts {page}", parts.join(" UNION ALL "))
 }

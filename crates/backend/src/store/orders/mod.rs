@@ -36,7 +36,7 @@ pub struct OrderRow {
     pub(crate) amendment: crate::orders::changes::Amendment,
     /// Reason for the order's most recent cancellation, failure, or return by a kitchen. Empty if no reason was given.
     pub reason: String,
-    /// Kitchen that last returned the order.
+    /// Kitchen that last returned the order, or that had it when the backend closed it.
     pub returned_by: Option<Id>,
     /// The kitchens that have returned the order.
     pub(crate) returns: Returns,
@@ -104,10 +104,19 @@ impl OrderRow {
         own.or(self.find_daily_number().map(|number| number.to_string()))
     }
 
-    /// Returns the daily number from the order's present kitchen.
+    fn has_same_content(&self, other: &Self) -> bool {
+        self.body.items == other.body.items && self.body.to_details(0) == other.body.to_details(0)
+    }
+
+    /// Returns the order's kitchen. A closed order keeps the one that had it last.
+    pub(crate) fn find_kitchen(&self) -> Option<&Id> {
+        self.standing.kitchen.as_ref().or(self.returned_by.as_ref().filter(|_| !self.standing.state.is_open()))
+    }
+
+    /// Returns the daily number from that kitchen.
     pub(crate) fn find_daily_number(&self) -> Option<u32> {
         let (assignment, number) = self.amendment.daily_number?;
-        (assignment == self.standing.assignment && self.standing.kitchen.is_some()).then_some(number)
+        (assignment == self.standing.assignment && self.find_kitchen().is_some()).then_some(number)
     }
 }
 
@@ -197,7 +206,7 @@ pub(crate) async fn add_order(
     let change =
         Change { standing: row.standing.clone(), what, reason: Some(row.reason.clone()), returned_by: None, why };
     let notified = [word(&row.standing.kitchen), ""];
-    let is_new = Revision { statement: INSERT, row: &row, change: &change, notified, wall }.write(connection).await?;
+    let is_new = Revision { statement: INSERT, row: &row, edited: None, change: &change, notified, wall }.write(connection).await?;
     Ok(is_new.then_some(OrderRow { revision: 1, changed_wall: wall, ..row }))
 }
 
@@ -212,7 +221,7 @@ pub async fn change_order(
         (before, after) if before.is_empty() || before == after => [after, ""],
         (before, after) => [before, after],
     };
-    Revision { statement: UPDATE, row, change, notified, wall }.write(connection).await
+    Revision { statement: UPDATE, row, edited: None, change, notified, wall }.write(connection).await
 }
 
 /// Like `change_order`, for a change that the order's kitchen has reported. The kitchen's long poll is left to wait.
@@ -222,7 +231,7 @@ pub(crate) async fn change_own_order(
     change: &Change,
     wall: u64,
 ) -> Result<bool, Error> {
-    Revision { statement: UPDATE, row, change, notified: [UNHEARD, ""], wall }.write(connection).await
+    Revision { statement: UPDATE, row, edited: None, change, notified: [UNHEARD, ""], wall }.write(connection).await
 }
 
 /// Gives an order that was adopted without an owner to `client`.
@@ -264,11 +273,13 @@ pub(crate) async fn amend_order(
     if row.amendment.is_erased {
         crate::store::orders::erasures::blank_guest(row)?;
     }
+    let before = order_in(connection, &row.id).await?.filter(|before| !before.has_same_content(row));
     let sql = "UPDATE orders SET body = $1, pizzas = $2, amendment = $3 WHERE id = $4";
     let query = sqlx::query(sql).bind(to_json(&row.body)).bind(int(row.body.items.len() as u64));
     query.bind(to_json(&row.amendment)).bind(row.id.as_str()).execute(&mut *connection).await?;
     let change = Change { standing: row.standing.clone(), what, reason: None, returned_by: None, why: None };
-    change_order(connection, row, &change, wall).await?;
+    let notified = [word(&row.standing.kitchen), ""];
+    Revision { statement: UPDATE, row, edited: before.as_ref(), change: &change, notified, wall }.write(connection).await?;
     (row.revision, row.changed_wall) = (row.revision + 1, wall);
     Ok(())
 }

@@ -5,8 +5,8 @@ use sqlx::any::AnyArguments;
 use sqlx::query::Query;
 use sqlx::{Any, AnyConnection, AssertSqlSafe};
 
-use brigade_protocol::Id;
-use brigade_types::webhook::Notice;
+use brigade_protocol::{Id, Item};
+use brigade_types::webhook::{Content, Notice};
 
 use super::word;
 use crate::store::{Change, Error, OrderRow, int, is_postgres, to_json};
@@ -33,6 +33,8 @@ pub(crate) struct Revision<'a> {
     pub statement: &'static str,
     /// The order before the change. For an insert, its revision is 0.
     pub row: &'a OrderRow,
+    /// The order before an edit of its content, which `row` already has.
+    pub edited: Option<&'a OrderRow>,
     pub change: &'a Change,
     /// The kitchens to notify. The second one may be empty.
     pub notified: [&'a str; 2],
@@ -82,24 +84,31 @@ impl Revision<'_> {
         query.bind(to_json(&row.body)).bind(to_json(&row.amendment))
     }
 
-    /// Returns the message for webhooks, or an empty text if neither the state nor the kitchen changes.
+    /// Returns the message for webhooks, or an empty text if neither the state, the kitchen nor the content changes.
     fn write_notice(&self) -> String {
-        let Self { row, change, wall, .. } = *self;
+        let Self { row, edited, change, wall, .. } = *self;
         let (before, after) = (&row.standing, &change.standing);
-        if row.revision > 0 && (before.state, &before.kitchen) == (after.state, &after.kitchen) {
+        if row.revision > 0 && edited.is_none() && (before.state, &before.kitchen) == (after.state, &after.kitchen) {
             return String::new();
         }
+        let stays = before.assignment == after.assignment;
+        let last_kitchen = before.kitchen.as_ref().or(row.returned_by.as_ref()).filter(|_| !after.state.is_open());
+        let content = Content {
+            daily_number: row.find_daily_number().filter(|_| stays),
+            items: row.body.items.iter().map(|item| Item { note: String::new(), ..item.clone() }).collect(),
+            total: row.sum_kept_prices(),
+            is_change: edited.is_some(),
+            total_before: edited.and_then(OrderRow::sum_kept_prices),
+        };
         to_json(&Notice {
             order: row.id.to_string(),
             status: after.state.to_string(),
             wall,
             reason: change.reason.clone().filter(|reason| !reason.is_empty()),
-            kitchen: after.kitchen.as_ref().map(Id::to_string),
-            display_number: row
-                .find_called_number()
-                .filter(|_| before.assignment == after.assignment)
-                .unwrap_or(row.body.display_number.clone()),
+            kitchen: after.kitchen.as_ref().or(last_kitchen).map(Id::to_string),
+            display_number: row.find_called_number().filter(|_| stays).unwrap_or(row.body.display_number.clone()),
             reference: row.body.reference.clone(),
+            content: Some(Box::new(content)),
         })
     }
 }

@@ -6,6 +6,7 @@
 
 mod first;
 mod invited;
+mod relayed;
 mod routes;
 mod uses;
 
@@ -30,6 +31,8 @@ pub use brigade_web::access::{Bucket, FAILURES_PER_MIN, Gate, Limiter, REQUESTS_
 pub use first::ensure_admin_token;
 pub(crate) use first::is_first_token;
 pub(super) use invited::Invited;
+pub use relayed::RELAYED;
+pub(crate) use relayed::is_relayed;
 pub use routes::{OPEN, RULES, Rule, Who, list_rules, who};
 pub(crate) use uses::RecordedUses;
 
@@ -45,6 +48,8 @@ pub enum Caller {
     Unknown,
     /// A caller with the admin token from the configuration.
     Configured,
+    /// An operator of the main backend, whose request has come through the exchange.
+    HeadOffice { name: String },
     /// A caller with one of the kitchen's tokens.
     Holder {
         token: TokenId,
@@ -68,6 +73,7 @@ impl Caller {
         match self {
             Self::Unrestricted | Self::Configured => Some(Role::Admin),
             Self::Unknown => None,
+            Self::HeadOffice { .. } => Some(Role::Backend),
             Self::Holder { role, .. } => Some(*role),
         }
     }
@@ -82,7 +88,7 @@ impl Caller {
         match self {
             Self::Unrestricted | Self::Unknown => None,
             Self::Configured => Some(CONFIGURED_ADMIN),
-            Self::Holder { name, .. } => Some(name),
+            Self::HeadOffice { name } | Self::Holder { name, .. } => Some(name),
         }
     }
 
@@ -103,9 +109,10 @@ impl Caller {
         self.role() != Some(Role::Shop) || self.name().is_some_and(|shop| order.belongs_to(shop))
     }
 
-    /// Returns false for a viewer, whose token may be in a wall screen or in Prometheus.
+    /// Returns false for a viewer, whose token may be in a wall screen or in Prometheus. The same goes for head office, because an
+    /// erasure in the kitchen would not reach the backend's copy of a response.
     pub(crate) fn sees_guests(&self) -> bool {
-        self.role() != Some(Role::Viewer)
+        self.role() != Some(Role::Viewer) && !matches!(self, Self::HeadOffice { .. })
     }
 
     /// Returns the actor for the audit log: the token's name, followed by a colon and the name that the caller supplied. Token names
@@ -165,7 +172,7 @@ impl Api {
     /// Returns false if the caller's token has expired or been revoked. Long-running streams check this regularly.
     pub(super) fn is_still_valid(&self, caller: &Caller) -> bool {
         match caller {
-            Caller::Unrestricted | Caller::Unknown | Caller::Configured => true,
+            Caller::Unrestricted | Caller::Unknown | Caller::Configured | Caller::HeadOffice { .. } => true,
             Caller::Holder { token, .. } => {
                 self.node().with_kitchen(|kitchen| kitchen.token(token).is_some()) && caller.is_unexpired(wall_ms())
             }
@@ -177,14 +184,14 @@ impl Credential for Caller {
     fn id(&self) -> Option<&str> {
         match self {
             Self::Holder { token, .. } => Some(token.as_str()),
-            Self::Unrestricted | Self::Unknown | Self::Configured => None,
+            Self::Unrestricted | Self::Unknown | Self::Configured | Self::HeadOffice { .. } => None,
         }
     }
 
     fn ends_wall(&self) -> Option<u64> {
         match self {
             Self::Holder { ends_wall, .. } => *ends_wall,
-            Self::Unrestricted | Self::Unknown | Self::Configured => None,
+            Self::Unrestricted | Self::Unknown | Self::Configured | Self::HeadOffice { .. } => None,
         }
     }
 }

@@ -12,7 +12,7 @@ use brigade_kitchen::Role;
 use brigade_web::{Peer, bearer};
 
 use super::forward;
-use crate::http::access::{Caller, Mode, Who, who};
+use crate::http::access::{Caller, Mode, Who, is_relayed, who};
 use crate::http::paths;
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::observation::cut_off;
@@ -30,8 +30,9 @@ pub(crate) async fn guard(api: &Api, mut request: Request, next: Next) -> Respon
         Ok(caller) => {
             shares::assign_connection(&request, &caller);
             request.extensions_mut().insert(caller.clone());
+            // Head office has no token with which another node could admit it.
             let is_handled_here = is_handled_here(api, request.uri().path());
-            let mut response = match is_handled_here.await {
+            let mut response = match matches!(caller, Caller::HeadOffice { .. }) || is_handled_here.await {
                 true => Box::pin(super::body::handle_here(api, request, next)).await.into_response(),
                 false => forward::to_leader(api, request, next).await,
             };
@@ -46,6 +47,11 @@ pub(crate) async fn guard(api: &Api, mut request: Request, next: Next) -> Respon
 fn admit(api: &Api, request: &Request) -> Result<Caller, Problem> {
     let options = &api.sources().access;
     let path = request.extensions().get::<MatchedPath>().map(MatchedPath::as_str);
+    if let Some(caller @ Caller::HeadOffice { .. }) = request.extensions().get() {
+        let detail = "head office can't send this request: ask the kitchen's staff. See docs/operate/head-office.md";
+        let is_listed = path.is_some_and(|path| is_relayed(request.method(), path));
+        return if is_listed { Ok(caller.clone()) } else { Err(Problem::new(Kind::Forbidden, detail)) };
+    }
     if options.mode == Mode::Open {
         return Ok(Caller::Unrestricted);
     }

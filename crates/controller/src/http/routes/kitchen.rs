@@ -152,7 +152,7 @@ async fn set_held(
     body: ZoneBody,
     held: bool,
 ) -> Result<Answer<KitchenView>, Problem> {
-    let ZoneBody { zone, actor, reason, overrides } = body;
+    let ZoneBody { zone, actor, reason, overrides, back_in_ms } = body;
     let asked = build_override_context(OverrideBody { actor, reason, overrides }, requester)?;
     // Skip name validation when releasing an existing hold. An earlier version may have accepted a zone name that is now invalid.
     let ends_hold = !held && api.node().with_kitchen(|kitchen| kitchen.held_zones().contains(&zone));
@@ -161,7 +161,11 @@ async fn set_held(
         api.node().with_kitchen(|kitchen| check_zone(kitchen, &zone))?;
     }
     let actor = asked.signature();
-    api.write(asked, Command::HoldZone { zone, held, actor }).await?;
+    api.write(asked.clone(), Command::HoldZone { zone, held, actor }).await?;
+    let can_announce = held && api.node().with_kitchen(|kitchen| kitchen.rules().keeps_orders_in_pause());
+    if let Some(duration_ms) = back_in_ms.filter(|_| can_announce) {
+        api.write(asked, Command::AnnouncePause { duration_ms }).await?;
+    }
     Ok(local_kitchen_view(api))
 }
 

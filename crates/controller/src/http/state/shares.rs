@@ -33,6 +33,6 @@ fn identify_token(caller: &Caller) -> Option<String> {
         Caller::Holder { token, .. } => Some(token.to_string()),
         // Token IDs can't contain spaces, so this name can't collide with a token ID.
         Caller::Configured => Some("configured admin".to_owned()),
-        Caller::Unrestricted | Caller::Unknown => None,
+        Caller::Unrestricted | Caller::Unknown | Caller::HeadOffice { .. } => None,
     }
 }

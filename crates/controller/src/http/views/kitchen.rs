@@ -67,7 +67,7 @@ impl Backlog {
         Some(RateView {
             pizzas_per_hour: per_hour(self.current_rate),
             limit_per_hour: per_hour(limit.milli_per_hour),
-            efficiency_percent: (self.current_rate * 1_000 / limit.milli_per_hour) as f64 / 10.0,
+            efficiency_percent: (self.current_rate * 1_000 / limit.milli_per_hour).min(1_000) as f64 / 10.0,
             bottleneck: limit.bottleneck.as_str().to_owned(),
             one_more_gives_percent: limit.gain_permille as f64 / 10.0,
         })

@@ -9,7 +9,7 @@ pub mod audit;
 pub mod cluster;
 pub mod device;
 pub mod event;
-pub(in crate::http) mod guests;
+pub(super) mod guests;
 pub mod history;
 pub mod hold;
 pub mod incident;

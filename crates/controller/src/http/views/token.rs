@@ -28,7 +28,7 @@ pub(crate) fn describe_access(caller: &Caller, open: bool) -> AccessView {
     let rules = list_rules().filter(|(_, _, who)| caller.is_permitted_by(*who));
     let ends_wall = match caller {
         Caller::Holder { ends_wall, .. } => *ends_wall,
-        Caller::Unrestricted | Caller::Unknown | Caller::Configured => None,
+        Caller::Unrestricted | Caller::Unknown | Caller::Configured | Caller::HeadOffice { .. } => None,
     };
     AccessView {
         open,

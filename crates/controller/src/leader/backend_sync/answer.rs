@@ -77,13 +77,14 @@ pub(crate) async fn follow_answer(
     epoch: Epoch,
     change_limits: ChangeLimits,
     asked: &AuditContext,
-    answer: ExchangeAnswer,
+    mut answer: ExchangeAnswer,
 ) -> Result<(), Error> {
     let now = node.now();
     if answer.as_of > now {
         return Err(Error::FromTheFuture { as_of: answer.as_of, now });
     }
     node.with_kitchen(|kitchen| check(kitchen, &answer))?;
+    super::twins::rename_twins(node, &mut answer).await;
     let mut plan = node.with_kitchen(|kitchen| plan(kitchen, &answer, change_limits.margin_ms));
     if !plan.configuration.is_empty() && !change_limits.accept_configuration {
         let why =
@@ -233,7 +234,9 @@ fn follow(
         Some((id, number, escape_controls(&c.reason).chars().take(200).collect()))
     });
     let standing = &kitchen.meta().backend;
+    let can_stay = |id: &OrderId| kitchen.rules().keeps_orders_in_pause() && kitchen.order(id).is_some();
     let follow = BackendAnswer {
+        staying: answer.staying.iter().filter_map(order_id).filter(can_stay).collect(),
         lease_until: answer.as_of + answer.lease_ms.min(LEASE_MS_MAX).saturating_sub(margin_ms),
         acknowledged: answer.acknowledged,
         logged: answer.logs_acknowledged.filter(|index| *index > standing.logged),
@@ -254,7 +257,7 @@ fn follow(
     let acknowledges = kitchen.feed().next().is_some_and(|o| o.number <= follow.acknowledged);
     let says = follow.logged.is_some() || follow.configuration.is_some() || follow.since_backup.is_some();
     let ends = !follow.revoked.is_empty() || !follow.cancelled.is_empty();
-    (renews || acknowledges || says || ends || !standing.known).then_some(follow)
+    (renews || acknowledges || says || ends || follow.staying != standing.staying || !standing.known).then_some(follow)
 }
 
 pub(super) fn order_id(id: &Id) -> Option<OrderId> {

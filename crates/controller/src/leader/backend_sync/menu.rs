@@ -62,10 +62,7 @@ async fn send_menu(shared: &Shared, client: &BackendClient) -> Result<u64, Error
         .put_menu(&MenuDocumentBody {
             revision,
             menu,
-            group: None,
-            start_at: None,
-            remove_precautions: Default::default(),
-        })
+            ..MenuDocumentBody::default() })
         .await
         .map(|()| revision)
 }

@@ -16,6 +16,7 @@ pub(crate) mod contact;
 mod exchange;
 mod failures;
 mod guests;
+pub(crate) mod inbox;
 mod logs;
 mod menu;
 pub(crate) mod overview;
@@ -26,6 +27,7 @@ mod reports;
 pub mod request;
 #[cfg(test)]
 mod tests;
+mod twins;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -138,6 +140,7 @@ async fn pull(shared: &Arc<Shared>, client: &BackendClient, failures: &Failures,
 /// Sends outcomes, state and logs to the backend.
 async fn push(shared: &Arc<Shared>, client: &BackendClient, failures: &Failures) {
     let mut applied = shared.node.applied_watch();
+    let inbox = shared.status.borrow().inbox.clone();
     let (mut pause, mut logs, mut reports) = (Pause::default(), Logs::default(), Reports::default());
     loop {
         wait_for_majority(shared).await;
@@ -149,10 +152,14 @@ async fn push(shared: &Arc<Shared>, client: &BackendClient, failures: &Failures)
         }
         request.logs = logs.due(shared, !request.outcomes.is_empty()).await;
         reports.add_to(&mut request, shared);
+        inbox.add_responses(&mut request);
         let has_state = request.report.is_some() || request.update.is_some() || request.recalled.is_some();
-        if request.outcomes.is_empty() && request.logs.is_empty() && !has_state {
-            // An error means that the replica has stopped. The tenure is then about to end.
-            let _ = timeout_at(Instant::now() + reports::COMPUTE_EVERY, applied.changed()).await;
+        if request.outcomes.is_empty() && request.logs.is_empty() && request.responses.is_empty() && !has_state {
+            tokio::select! {
+                // An error means that the replica has stopped. The tenure is then about to end.
+                _ = timeout_at(Instant::now() + reports::COMPUTE_EVERY, applied.changed()) => {}
+                () = inbox.wait_for_response() => {}
+            }
             continue;
         }
         let url = client.url();
@@ -191,6 +198,7 @@ async fn follow_matching_answer(shared: &Arc<Shared>, request: &ExchangeRequest,
         warn!("Ignored an answer from the backend, because it belongs to another request");
         return false;
     }
+    shared.status.borrow().inbox.accept(&answer, shared.node.now());
     let followed =
         answer::follow_answer(&shared.node, shared.epoch, change_limits, &backend_audit_context(), answer).await;
     followed.inspect_err(|why| warn!(%why, "Could not fully apply the backend's answer: {why}")).is_ok()

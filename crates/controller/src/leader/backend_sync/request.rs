@@ -13,12 +13,13 @@ use brigade_kitchen::{Kitchen, Order, OrderId, OrderStatus};
 use brigade_protocol::allergens::Allergy;
 use brigade_protocol::exchange::{
     Booking, EXCHANGE_ITEMS_MAX, ExchangeRequest, Held, ItemReport, News, OrderForecast, Outcome, PastDays, Progress,
-    Report, UpOf,
+    Report, TWIN_SUFFIX, UpOf,
 };
 use brigade_protocol::guests::OrderAllergy;
 use brigade_protocol::statistics::{DAY_START_MINUTE, EARLIER_DISCARDS, LatestDay};
 use brigade_protocol::{Id, Millis};
 use brigade_replica::Stage;
+use brigade_types::sale::Sale;
 
 /// Maximum total size of the outcomes in a request. The backend accepts up to 2 MiB, and a single outcome is at most about 64 KiB.
 const OUTCOMES_BYTES_MAX: usize = 512 << 10;
@@ -43,6 +44,7 @@ pub(super) fn build(shared: &Shared, what: RequestContent) -> ExchangeRequest {
     let now = shared.node.now();
     let mut request = shared.node.with_kitchen(|kitchen| build_with_guests(kitchen, now, what));
     request.wall = Some(shared.node.agreed_wall_ms());
+    request.inbox = Some(shared.status.borrow().inbox.id());
     request
 }
 
@@ -103,8 +105,10 @@ fn series(kitchen: &Kitchen) -> Id {
     name.parse().expect("hexadecimal digits, a dash and a number form a valid ID")
 }
 
+/// Returns the ID under which the backend knows an order.
 pub(super) fn id(order: &OrderId) -> Id {
-    order.to_string().try_into().expect("every order ID is a valid ID")
+    let own = order.as_str();
+    own.strip_suffix(TWIN_SUFFIX).filter(|id| !id.is_empty()).unwrap_or(own).parse::<Id>().expect("every order ID is a valid ID")
 }
 
 fn outcome(outcome: &FeedOutcome) -> Outcome {
@@ -118,10 +122,10 @@ fn outcome(outcome: &FeedOutcome) -> Outcome {
             daily_number: Some(*daily_number).filter(|number| *number > 0),
             reopened: *is_reopened,
         },
-        KitchenNews::Items { order, assignment, status, items, answered, refusal, details, allergy: _ } => {
+        KitchenNews::Items { order, assignment, status, items, answered, refusal, details, prices, allergy: _ } => {
             let refusal = refusal.as_deref().map(brigade_kitchen::render_text);
             let change =
-                Some(ItemReport { items: items.clone(), answered: *answered, refusal, details: details.clone() });
+                Some(ItemReport { items: items.clone(), answered: *answered, refusal, details: details.clone(), sale: Sale::new(prices, None) });
             News::Order {
                 order: id(order),
                 assignment: *assignment,

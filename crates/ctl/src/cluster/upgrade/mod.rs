@@ -10,8 +10,6 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use brigade_api::Items;
-use brigade_api::backend::health::OrderedFinishView;
 use brigade_api::kitchen::upgrade::{NodeUpgradeView, Restarts, UpgradeView};
 use brigade_protocol::Id;
 
@@ -19,16 +17,16 @@ use super::is_temporary;
 use crate::access::tokens::parse_life_ms;
 use crate::confirm::Confirm;
 use crate::output::table::{pairs, table};
-use crate::{Failure, Out, Session, parse, text};
+use crate::{Failure, Out, Session, chain, parse, text};
 
 pub(crate) use advice::{advise, explain_old_release};
+pub(crate) use steps::count_steps;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// Time for the backup before the switch.
-const SWITCH_PATIENCE: Duration = Duration::from_secs(600);
+pub(crate) const SWITCH_PATIENCE: Duration = Duration::from_secs(600);
 /// Time for an election, and for the reports of nodes that have just started.
 const PATIENCE: Duration = Duration::from_secs(10);
-const NOT_ORDERED: &str = "none: it has nothing to finish, or is not ready. Its page at head office shows its nodes";
 
 #[derive(Clone, Debug, Default, Subcommand)]
 pub enum Upgrade {
@@ -63,6 +61,9 @@ pub enum Upgrade {
     Finish {
         #[command(flatten)]
         kitchens: Kitchens,
+        /// At the main backend: wait for the result.
+        #[arg(long)]
+        wait: bool,
         #[command(flatten)]
         confirm: Confirm,
     },
@@ -100,20 +101,22 @@ pub async fn run(
     out: Out<'_>,
 ) -> Result<(), Failure> {
     match upgrade {
-        Upgrade::Status => session.print(out, &session.client.get("/v1/upgrade").await?, show),
+        Upgrade::Status => match session.client.get("/v1/upgrade").await {
+            Err(failure) if failure.lacks_route() => chain::upgrades::show_status(session, out).await,
+            answer => session.print(out, &answer?, show),
+        },
         Upgrade::Check => steps::run(session, out).await,
         Upgrade::Restarts { when } => set_restarts(session, when, out).await,
         Upgrade::Turn { node, timeout } => {
             take_turn(session, node.or_else(find_own_node), Duration::from_millis(timeout), out).await
         }
-        Upgrade::Finish { kitchens, confirm } => {
+        Upgrade::Finish { kitchens, wait, confirm } => {
             confirm.ask("end the way back to the older release")?;
             match kitchens {
                 Kitchens { group: None, kitchen: None, all: false } => finish(session, out).await,
                 Kitchens { group, kitchen, all } => {
-                    let body = json!({ "group": group, "kitchen": kitchen, "all": all });
-                    let answer = session.client.send(Method::POST, "/v1/kitchen-upgrades/finish", body).await?;
-                    session.print(out, &answer, show_orders)
+                    let chosen = json!({ "group": group, "kitchen": kitchen, "all": all });
+                    chain::upgrades::finish(session, chosen, wait, out).await
                 }
             }
         }
@@ -198,12 +201,4 @@ fn show(view: &UpgradeView) -> String {
     let row =
         |node: &NodeUpgradeView| [text(node.node), text(&node.version), text(&node.installed), text(&node.waits_for)];
     format!("{}\n{}", pairs(&head), table(["NODE", "RUNS", "INSTALLED", "WAITING"], view.nodes.iter().map(row)))
-}
-
-fn show_orders(orders: &Items<OrderedFinishView>) -> String {
-    let describe = |order: &OrderedFinishView| match order.rules {
-        Some(rules) => [text(&order.kitchen), format!("switches to rules version {rules}")],
-        None => [text(&order.kitchen), NOT_ORDERED.to_owned()],
-    };
-    table(["KITCHEN", "ORDER"], orders.items.iter().map(describe))
 }

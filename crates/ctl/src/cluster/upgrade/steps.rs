@@ -92,8 +92,25 @@ fn remove_markup(cell: &str) -> String {
     words.replace('[', "").replace("\\|", "|") + &pages
 }
 
+/// Returns the steps after the release `oldest`. Until the switch, those of this program's own release are not over.
+fn list_steps_ahead(oldest: &[u64], rules: Rules) -> Vec<Step> {
+    let is_ahead = |release: &str| {
+        *parse_release(release) > *oldest || (rules < Rules::NEWEST && release == env!("CARGO_PKG_VERSION"))
+    };
+    list_steps().into_iter().filter(|step| is_ahead(step.release)).collect()
+}
+
+/// Returns the number of steps that may concern a kitchen whose nodes run these releases, and how many of them are for safety.
+pub(crate) fn count_steps(releases: BTreeSet<&str>, rules: Rules) -> [usize; 2] {
+    let steps = list_steps_ahead(&releases.into_iter().map(parse_release).min().unwrap_or_default(), rules);
+    [steps.len(), steps.iter().filter(|step| step.safety).count()]
+}
+
 pub(super) async fn run(session: &Session, out: Out<'_>) -> Result<(), Failure> {
-    let cluster: ClusterView = session.client.get_as("/v1/cluster").await?;
+    let cluster: ClusterView = match session.client.get_as("/v1/cluster").await {
+        Err(failure) if failure.lacks_route() => return crate::chain::upgrades::check(session, out).await,
+        cluster => cluster?,
+    };
     let releases = cluster.members.iter().filter_map(|member| member.version.as_deref());
     let oldest = releases.chain([cluster.version.as_str()]).map(parse_release).min().unwrap_or_default();
     let mut present = BTreeSet::from([ALL]);
@@ -102,13 +119,8 @@ pub(super) async fn run(session: &Session, out: Out<'_>) -> Result<(), Failure> 
             present.insert(subject);
         }
     }
-    // Until the switch, the steps of this program's own release are not over.
-    let is_ahead = |release: &str| {
-        parse_release(release) > oldest
-            || (Rules(cluster.rules) < Rules::NEWEST && release == env!("CARGO_PKG_VERSION"))
-    };
-    let mut steps = list_steps();
-    steps.retain(|step| is_ahead(step.release) && step.subjects.split(", ").any(|subject| present.contains(subject)));
+    let mut steps = list_steps_ahead(&oldest, Rules(cluster.rules));
+    steps.retain(|step| step.subjects.split(", ").any(|subject| present.contains(subject)));
     steps.sort_by_key(|step| (!step.safety, parse_release(step.release)));
     let is_complete = oldest >= vec![0, 4];
     let stop = warn_of_stop(&cluster);

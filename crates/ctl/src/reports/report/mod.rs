@@ -49,10 +49,13 @@ pub async fn run(session: &Session, report: Report, out: Out<'_>) -> Result<(), 
     if let Some(file) = report.xlsx {
         return save_download(session, &path, file, out).await;
     }
-    let mut answer = session.client.get(&path).await?;
+    let mut answer = match session.client.get(&path).await {
+        Err(failure) if failure.lacks_route() => return crate::chain::report::run(session, &path, out).await,
+        answer => answer?,
+    };
     let KitchenReport { first_day, last_day, .. } = parse(&answer)?;
     let mut replay = None;
-    if first_day == last_day && !report.no_replay {
+    if first_day == last_day && !report.no_replay && !session.client.is_relayed() {
         answer["replay"] = replay::fetch(session, &first_day).await?;
         replay = Some(parse::<DayReplay>(&answer["replay"])?);
     }

@@ -181,6 +181,7 @@ pub(in crate::orders) fn report_items(kitchen: &mut Kitchen, order: &Order, refu
             refusal,
             details,
             allergy: order.allergy.clone(),
+            prices: if kitchen.rules().keeps_books() { kitchen.list_prices(order) } else { Vec::new() },
         };
         kitchen.feed.push(news, &kitchen.clock);
     }

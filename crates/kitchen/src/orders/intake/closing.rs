@@ -97,21 +97,3 @@ pub(crate) fn abandon_order(kitchen: &mut Kitchen, id: &OrderId, end: OrderStatu
     }
     end_order(kitchen, id, end, Some(why.into()));
 }
-
-/// Returns the time at which `return_orders` should be called. Returns None if the kitchen is not out of order, or has no orders to
-/// hand back to the backend.
-pub(crate) fn return_due_at(kitchen: &Kitchen) -> Option<Millis> {
-    let since = kitchen.status.out_of_order_since()?;
-    let earliest = kitchen.orders.values().filter_map(|order| later::find_return_at(kitchen, order)).min()?;
-    Some(earliest.max(since + kitchen.settings().return_after_ms))
-}
-
-/// Hands unstarted backend orders back to the backend, so that other kitchens can make them. Local orders are unaffected.
-pub(crate) fn return_orders(kitchen: &mut Kitchen) {
-    let is_due = |order: &&Order| later::find_return_at(kitchen, order).is_some_and(|at| at <= kitchen.now());
-    let orders: Vec<OrderId> = kitchen.orders.values().filter(is_due).map(|order| order.id.clone()).collect();
-    let why = OrderReason::KitchenDown { status: kitchen.status().text() };
-    for id in orders {
-        abandon_order(kitchen, &id, OrderStatus::Returned, why.clone());
-    }
-}

@@ -12,5 +12,6 @@ pub(super) mod later;
 pub mod numbering;
 pub(super) mod opening;
 pub(super) mod placing;
+pub(super) mod returning;
 pub(super) mod sales;
 pub(super) mod shops;

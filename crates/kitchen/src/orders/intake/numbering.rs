@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::message::{Denial, Violation};
 use crate::state::meta::keeps_in_meta;
 use crate::state::table::{Table, owns_rows};
-use crate::{Kitchen, Reply};
+use crate::{Kitchen, Order, Reply};
 
 /// After a restore, at least this many numbers are skipped, because guests may hold those of the lost orders.
 const SKIPPED_MIN: u32 = 1_000;
@@ -121,6 +121,15 @@ pub(crate) fn skip_beyond(kitchen: &mut Kitchen, highest: u32) {
         kitchen.numbering.count = DailyCount { day: kitchen.numbering.find_day(kitchen.wall()), last: highest };
         kitchen.numbering.note_restore();
     }
+}
+
+/// Returns the number that a returned order had, unless a new day has given it to another order.
+pub(crate) fn find_kept_number(kitchen: &Kitchen, returned: &Order) -> Option<u32> {
+    let (numbering, number) = (&kitchen.numbering, returned.daily_number);
+    let is_of_today = numbering.find_day(returned.ended_wall?) == numbering.find_day(kitchen.wall());
+    let is_free =
+        number > numbering.count.last && numbering.get(&0).is_none_or(|calendar| !calendar.taken.contains(&number));
+    (kitchen.rules().keeps_books() && number > 0 && (is_of_today || is_free)).then_some(number)
 }
 
 /// Keeps today's other orders from getting a number that a guest already has. Returns that number.

@@ -53,6 +53,7 @@ const CHAPTERS: [fn(&mut Line); 38] = [
     arms::stop_inside_ovens,
     recovery::recover_from_restarts,
     recovery::bring_back_ready_order,
+    recovery::announce_pause,
     control::stand_still,
     control::blame_robot_too_early,
     devices::retire_and_adopt,

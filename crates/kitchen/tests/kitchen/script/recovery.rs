@@ -50,3 +50,12 @@ pub fn bring_back_ready_order(line: &mut Line) {
     });
     line.send_in_tenure(json!({ "take_assignment": order }));
 }
+
+pub fn announce_pause(line: &mut Line) {
+    if line.supports(Rules::PAUSES) {
+        let hold = |held| Command::HoldZone { zone: String::new(), held, actor: "op".to_owned() };
+        line.request(hold(true));
+        line.request(Command::AnnouncePause { duration_ms: 300_000 });
+        line.request(hold(false));
+    }
+}

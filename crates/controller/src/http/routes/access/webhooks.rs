@@ -28,11 +28,11 @@ use crate::http::state::Api;
     extensions(("x-problems" = json!([Kind::NoQuorum, Kind::Stopping]))),
 )]
 pub(crate) async fn list(State(api): State<Api>) -> Result<Answer<Webhooks>, Problem> {
-    let read = api.read(Consistency::Linearizable, |kitchen, _| {
+    let read = api.read(Consistency::Linearizable, |kitchen, now| {
         kitchen
             .webhooks()
             .values()
-            .map(|row| build_webhook_view(&row.webhook, row.counts, None, &row.endpoint))
+            .map(|row| build_webhook_view(&row.webhook, row.counts, None, &row.endpoint, now))
             .collect()
     });
     Ok(read.await?.map(|items| Webhooks { items }))
@@ -148,5 +148,5 @@ pub(crate) async fn redeliver(
 
 fn read_webhook(api: &Api, id: &IdText, generated: Option<&Secret>) -> Result<Answer<WebhookView>, Problem> {
     let row = api.read_now(|kitchen, _| Ok(kitchen.webhooks().find(id.as_str())?.clone())).transpose()?;
-    Ok(row.map(|row| build_webhook_view(&row.webhook, row.counts, generated, &row.endpoint)))
+    Ok(row.map(|row| build_webhook_view(&row.webhook, row.counts, generated, &row.endpoint, api.node().now())))
 }

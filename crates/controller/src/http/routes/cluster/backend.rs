@@ -72,12 +72,13 @@ pub(crate) async fn ask(
     let _share = crate::http::state::shares::take(&api.0.shares, &caller)?;
     let until = Instant::now() + Duration::from_millis(wait.wait_ms.min(WAIT_MS_MAX));
     let mut applied = api.node().applied_watch();
+    let inbox = api.0.status.borrow().inbox.clone();
     let recall = recall::find_pending(&api.0.status.borrow());
     while recall.is_none() && api.node().with_kitchen(|k| k.feed().next().is_none()) {
         // Check again after each change. An error means that the replica is stopping.
-        match timeout_at(until, applied.changed()).await {
-            Ok(Ok(())) => {}
-            Ok(Err(_)) | Err(_) => break,
+        tokio::select! {
+            changed = timeout_at(until, applied.changed()) => if !matches!(changed, Ok(Ok(()))) { break },
+            () = inbox.wait_for_response() => break,
         }
     }
     // If another leader has been elected in the meantime, this replica must not respond on behalf of the kitchen.
@@ -97,6 +98,8 @@ pub(crate) async fn ask(
     });
     asked.health.clone_from(&api.0.status.borrow().health);
     asked.wall = Some(api.node().agreed_wall_ms());
+    asked.inbox = Some(inbox.id());
+    inbox.add_responses(&mut asked);
     if let Some(recalled) = recalled {
         recalled.add_to(&mut asked);
     }
@@ -124,7 +127,9 @@ pub(crate) async fn answer(
     }
     let (epoch, recall) = (api.node().with_kitchen(brigade_kitchen::Kitchen::epoch), answer.recall);
     let ordered_rules = answer.ordered_rules;
-    follow_answer(api.node(), epoch, change_limits(&api)?, &requester.context_from_headers()?, answer).await?;
+    let limits = change_limits(&api)?;
+    api.0.status.borrow().inbox.accept(&answer, api.node().now());
+    follow_answer(api.node(), epoch, limits, &requester.context_from_headers()?, answer).await?;
     api.0.status.send_modify(|status| {
         contact::note_answer(status, recall);
         contact::note_order(status, ordered_rules);

@@ -28,7 +28,7 @@ const PART_BYTES: usize = 56 << 10;
 const REMOVALS_MAX: usize = 1_000;
 
 /// Menus are saved one at a time, because the kitchen keeps only one draft.
-static SAVING: Mutex<()> = Mutex::const_new(());
+pub(super) static SAVING: Mutex<()> = Mutex::const_new(());
 
 pub(crate) fn routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Api> {
     let uploads =

@@ -54,7 +54,7 @@ pub(crate) async fn show(
 ///
 /// Steps that are already in progress continue with the old version of the recipe. All later steps use the new version, even for pizzas
 /// that have already been started. An allergen, a holding limit or a range of temperatures goes only if `remove_precautions` names it.
-/// The response lists likely mistakes as `warnings`.
+/// The response lists likely mistakes as `warnings`. The body may be a recipe as it was read. Its `version` must then be the present one.
 #[utoipa::path(
     put,
     path = "/v1/recipes/{id}",
@@ -66,7 +66,7 @@ pub(crate) async fn show(
         (status = 200, body = RecipeView, description = "The recipe existed and was replaced."),
         (status = 201, body = RecipeView, description = "The recipe was created."),
     ),
-    extensions(("x-problems" = json!([Kind::RulesTooOld]))),
+    extensions(("x-problems" = json!([Kind::RulesTooOld, Kind::VersionChanged]))),
 )]
 pub(crate) async fn put(
     State(api): State<Api>,
@@ -75,8 +75,11 @@ pub(crate) async fn put(
     request: Request,
 ) -> Result<Answer<RecipeView>, Problem> {
     let (headers, bytes) = extract::body(request, &()).await?;
+    let _saving = super::document::SAVING.lock().await;
+    let mut read_as = (None, None);
     let body: RecipeBody = extract::parse_edited_json(&headers, &bytes, |fields| {
         let sent = fields.clone();
+        read_as = (fields.remove("id"), fields.remove("version"));
         clean_titles(fields);
         complete_side(id.as_str(), fields);
         api.node().with_kitchen(|kitchen| Coverage::of(kitchen.recipes()).complete(fields, kitchen.recipe(&id)));
@@ -84,6 +87,14 @@ pub(crate) async fn put(
         fields.remove("warnings").is_some() || *fields != sent
     })?;
     let (before, rules) = api.node().with_kitchen(|kitchen| (kitchen.recipe(&id).cloned(), kitchen.rules()));
+    // A copy of another recipe has that recipe's version.
+    if let (Some(before), (read_id, Some(version))) = (&before, read_as)
+        && read_id.is_none_or(|read_id| read_id == id.as_str())
+        && version != before.version
+    {
+        let detail = format!("recipe {id} is now at version {}: read it again, then repeat your change", before.version);
+        return Err(Problem::new(Kind::VersionChanged, detail));
+    }
     // A client that does not know the flag must not confirm the allergens by leaving it out.
     let allergens_unconfirmed =
         body.allergens_unconfirmed.or(before.as_ref().map(|old| old.state_allergens().is_unconfirmed));

@@ -10,6 +10,7 @@ use brigade_kitchen::orders::doubts::Confirmation;
 use brigade_kitchen::{Command, OrderChange, OrderId};
 use brigade_protocol::Id as IdText;
 
+use crate::http::access::Caller;
 use crate::http::answer::Answer;
 use crate::http::extract::{Existing, Id, MaybeJson};
 use crate::http::problems::{Kind, Problem};
@@ -50,6 +51,7 @@ pub(crate) struct HandOutBody {
 )]
 pub(crate) async fn collect(
     State(api): State<Api>,
+    caller: Caller,
     requester: Requester,
     Id(Existing(id)): Id<Existing<OrderId>>,
     MaybeJson(body): MaybeJson<HandOutBody>,
@@ -57,6 +59,9 @@ pub(crate) async fn collect(
     let HandOutBody { actor, reason, read_notes: words, allergy_asked: has_asked } = body;
     let asked = requester.audit_context(&Word { actor, reason })?;
     if has_asked || !words.is_empty() {
+        if matches!(caller, Caller::HeadOffice { .. }) {
+            return Err(Problem::new(Kind::Forbidden, "only a person in the kitchen can confirm that"));
+        }
         let change = OrderChange::Confirm(Confirmation { words, has_asked });
         api.write(asked.clone(), Command::ChangeOrder { order: id.clone(), change }).await?;
     }

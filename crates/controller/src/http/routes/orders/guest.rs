@@ -50,7 +50,7 @@ pub(crate) async fn issue_link(
     let found = found.await?;
     let signer_id = match &caller {
         Caller::Holder { token, .. } => token.as_str(),
-        Caller::Unrestricted | Caller::Unknown | Caller::Configured => "",
+        Caller::Unrestricted | Caller::Unknown | Caller::Configured | Caller::HeadOffice { .. } => "",
     };
     let signer = find_signer(&api, signer_id).ok_or_else(|| unknown(&id))?;
     let query = query.or_base(api.read_stored().site.guest_url.as_deref());
