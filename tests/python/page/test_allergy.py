@@ -21,6 +21,14 @@ COUNT_DARK_ROWS = """async picture => {
     return Array.from({ length: height }, (_, y) => countDark(y)).filter(dark => dark > 0.6 * width).length;
 }"""
 
+# Returns the height of the text that is cut off, right after the first frame with less room.
+NARROW_HEADLINE = """() => new Promise(done => requestAnimationFrame(() => {
+    const headline = document.getElementById("headline"), channel = new MessageChannel();
+    headline.style.marginRight = `${headline.clientWidth - 600}px`;
+    channel.port1.onmessage = () => done(headline.scrollHeight - headline.clientHeight);
+    channel.port2.postMessage(0);
+}))"""
+
 
 @pytest.fixture
 def kitchen(kitchen):
@@ -266,6 +274,15 @@ def test_added_allergen_reaches_order_and_lists_recipients(kitchen, visit):
     show(page, "tablet")
     page.click(".question .recipients")
     expect(page.locator("#recipients section p")).to_contain_text("unvollständig")
+
+
+def test_headline_fits_in_the_frame_in_which_a_button_narrows_it(kitchen, visit):
+    cook(kitchen, "gone", ["roma"], avoid_allergens=["sesame"])
+    kitchen.ask("/v1/orders/gone/collection", {})
+    change_recipe(kitchen, "roma", allergens=["gluten", "milk", "sesame"])
+    page = visit(kitchen, "tablet", locale="de-DE")
+    expect(page.locator("#headline")).to_contain_text("gewarnt")
+    assert page.evaluate(NARROW_HEADLINE) <= 1
 
 
 def test_head_office_marks_conflicts_and_adds_allergy_on_receipt(chain, page):
