@@ -103,7 +103,8 @@ fn backend_names_backup_of_kitchen() {
     let [copy, key] = ["kitchen.backup", "key"].map(|name| kitchen.dir.path().join(name));
     kitchen.ctl(&["backup", "--out", path_str(&copy)]);
     fs::write(&key, kitchen.ctl(&["backup", "--show-key"])).unwrap();
-    let ended = run(brigade(&["backend", "restore", path_str(&copy), "--rehearse", "--recovery-key-file", path_str(&key)]));
+    let ended =
+        run(brigade(&["backend", "restore", path_str(&copy), "--rehearse", "--recovery-key-file", path_str(&key)]));
     assert!(ended.code() != 0 && ended.stderr.contains("is the backup of a kitchen"), "{}", ended.stderr);
 }
 

@@ -182,7 +182,13 @@ impl Client {
         if response.status < 300 { Ok(response.body) } else { Err(Failure::refused(response.body)) }
     }
 
-    async fn try_urls(&self, method: Method, path: &str, body: Option<Body>, key: Option<&str>) -> Result<Value, Failure> {
+    async fn try_urls(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<Body>,
+        key: Option<&str>,
+    ) -> Result<Value, Failure> {
         let repeatable =
             [Method::GET, Method::PUT, Method::PATCH].contains(&method) || matches!(body, Some(Body::File(_)));
         let (mut tried, mut refused) = (Vec::new(), None);

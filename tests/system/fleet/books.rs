@@ -13,13 +13,20 @@ async fn set_price(scene: &Scene, amount: u64) {
     let mut recipe = scene.kitchen.get("/v1/recipes/margherita").await;
     recipe["price"] = json!({ "amount": amount, "currency": "EUR" });
     scene.kitchen.send(Method::PUT, "/v1/recipes/margherita", recipe.clone()).await;
-    assert_eq!(scene.kitchen.try_send(Method::PUT, "/v1/recipes/margherita", &recipe).await.0, 412, "the copy is outdated");
+    assert_eq!(
+        scene.kitchen.try_send(Method::PUT, "/v1/recipes/margherita", &recipe).await.0,
+        412,
+        "the copy is outdated"
+    );
     let quote = async || scene.backend.post("/v1/quotes", json!({ "items": ["margherita"] })).await;
     retry("the backend has the price", async || quote().await["total"]["amount"] == amount).await;
 }
 
 async fn wait_for(api: &Api, order: &str, field: &str, value: Value) {
-    retry(&format!("{order} has {field} {value}"), async || api.get(&format!("/v1/orders/{order}")).await[field] == value).await;
+    retry(&format!("{order} has {field} {value}"), async || {
+        api.get(&format!("/v1/orders/{order}")).await[field] == value
+    })
+    .await;
 }
 
 /// Returns each order's last message, and the sum of its first total and all differences.
@@ -41,7 +48,9 @@ async fn shop_export_and_report_agree_to_the_cent() {
     let mut scene = Scene::open().await;
     let (kitchen, backend) = (scene.kitchen.clone(), scene.backend.clone());
     let receiver = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    backend.send(Method::PUT, "/v1/webhooks/shop", json!({ "url": format!("http://{}", receiver.local_addr().unwrap()) })).await;
+    backend
+        .send(Method::PUT, "/v1/webhooks/shop", json!({ "url": format!("http://{}", receiver.local_addr().unwrap()) }))
+        .await;
     set_price(&scene, 700).await;
     // The counter has used this ID first.
     kitchen.send(Method::PUT, "/v1/orders/1001", json!({ "items": ["margherita"] })).await;
@@ -80,5 +89,9 @@ async fn shop_export_and_report_agree_to_the_cent() {
     let sold = export.iter().filter(|order| order["status"] == "READY");
     assert_eq!(sold.map(|order| order["total"]["amount"].as_u64().unwrap()).sum::<u64>(), 6 * 700);
     let totals = &kitchen.get("/v1/report?days=2").await["totals"];
-    assert_eq!([&totals["value"], &totals["cancelled_orders"], &totals["returned_orders"]], [7 * 700, 1, 0], "{totals}");
+    assert_eq!(
+        [&totals["value"], &totals["cancelled_orders"], &totals["returned_orders"]],
+        [7 * 700, 1, 0],
+        "{totals}"
+    );
 }

@@ -79,7 +79,8 @@ async fn head_office_reaches_only_the_listed_routes() {
     let _alone = super::ONE_FLEET.lock().await;
     let fleet = Fleet::open(Plan::of(1)).await;
     let [_, backend] = open_apis(&fleet);
-    for (method, route, _) in list_rules().filter(|(method, route, _)| *method != "PATCH" && route.starts_with("/v1/")) {
+    for (method, route, _) in list_rules().filter(|(method, route, _)| *method != "PATCH" && route.starts_with("/v1/"))
+    {
         let response = relay(&backend, method, &route.replace("{id}", "1").replace("{sha256}", "0"), Value::Null).await;
         assert_eq!(response["status"] != 403, RELAYED.contains(&(method, route)), "{method} {route}: {response}");
     }

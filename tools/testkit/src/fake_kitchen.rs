@@ -140,8 +140,13 @@ impl FakeKitchen {
     /// Reports an order's content as it is in `orders`.
     pub fn report_items(&mut self, order: &Id, refusal: Option<&str>) {
         let RecalledOrder { order, assignment, status, items, details, answered, .. } = self.orders[order].clone();
-        let change =
-            Some(ItemReport { items, answered, refusal: refusal.map(str::to_owned), details: Some(Box::new(details)), sale: Default::default() });
+        let change = Some(ItemReport {
+            items,
+            answered,
+            refusal: refusal.map(str::to_owned),
+            details: Some(Box::new(details)),
+            sale: Default::default(),
+        });
         self.report_news(News::Order {
             order,
             assignment,

@@ -14,7 +14,8 @@ impl Exchange {
     pub(super) async fn explain_revocations(&self, answer: &mut ExchangeAnswer) -> Result<(), Error> {
         for held in &answer.revoked {
             let row = self.core.store().order(&held.order).await?;
-            let row = row.filter(|row| row.standing.state == State::Cancelled && row.standing.assignment == held.assignment);
+            let row =
+                row.filter(|row| row.standing.state == State::Cancelled && row.standing.assignment == held.assignment);
             answer.cancellations.extend(row.as_ref().map(cancellation));
         }
         Ok(())

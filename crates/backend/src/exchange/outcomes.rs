@@ -126,7 +126,8 @@ async fn record_progress(
             Verdict::Change(standing) => standing,
             Verdict::Unchanged(why) => {
                 // The kitchen confirms the end of an order that the backend has closed.
-                let is_expected = !row.standing.state.is_open() && matches!(status, Progress::Cancelled | Progress::Returned);
+                let is_expected =
+                    !row.standing.state.is_open() && matches!(status, Progress::Cancelled | Progress::Returned);
                 record_unchanged(kitchen, order, status, if is_expected { Why::SameState } else { why });
                 return Ok(());
             }

@@ -26,7 +26,9 @@ pub(crate) enum RelayError {
         "kitchen {0} has not taken the request, so nothing was changed. It is out of reach, or its release is older than 0.7.0"
     )]
     Expired(Id),
-    #[error("kitchen {0} was sent the request, but has not answered. Check whether it took effect before you repeat it")]
+    #[error(
+        "kitchen {0} was sent the request, but has not answered. Check whether it took effect before you repeat it"
+    )]
     Unanswered(Id),
     #[error(transparent)]
     Store(#[from] Error),

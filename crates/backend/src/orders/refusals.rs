@@ -116,12 +116,12 @@ pub(super) fn check_destination(directory: &Directory, order: &NewOrder) -> Resu
         return Ok(());
     }
     let (field, why) = match (order.to_handover().destination, &order.place) {
-        (Some(Destination::Pickup | Destination::Table), _) => ("kitchen", "a pickup or a table must name its kitchen"),
         (Some(Destination::Delivery), None) => ("place", "a delivery needs a place, or must name its kitchen"),
+        (Some(to), _) if to != Destination::Delivery => ("kitchen", "a pickup or a table must name its kitchen"),
         (_, Some(_)) if !directory.has_locations() => {
             ("kitchen", "a delivery must name its kitchen until head office has given the kitchens their locations")
         }
-        (_, Some(_)) | (None, None) => return Ok(()),
+        _ => return Ok(()),
     };
     Err(PlaceError::Unplaceable { field, why })
 }

@@ -54,7 +54,8 @@ impl Api {
         let router = routes::build_router().layer(edge).with_state(api.clone());
         if let Some(upkeep) = api.0.upkeep.clone() {
             let parts = (api.clone(), router.clone());
-            Task::restartable("head-office", with_clone(parts, |(api, router)| head_office::serve(api, router))).spawn();
+            Task::restartable("head-office", with_clone(parts, |(api, router)| head_office::serve(api, router)))
+                .spawn();
             Task::restartable("alerts", move || alerting::follow(api.clone(), upkeep.clone())).spawn();
         }
         router

@@ -77,7 +77,9 @@ pub(crate) async fn list_members(session: &Session) -> Result<Vec<Member>, Failu
 
 pub(crate) async fn show_status(session: &Session, out: Out<'_>) -> Result<(), Failure> {
     let mut members = list_members(session).await?;
-    members.sort_by_cached_key(|member| Reverse(["warning", "alarm"].iter().position(|it| *it == text(&member.summary.level))));
+    members.sort_by_cached_key(|member| {
+        Reverse(["warning", "alarm"].iter().position(|it| *it == text(&member.summary.level)))
+    });
     session.print(out, &json!({ "items": members }), |members: &Items<Member>| {
         let row = |member: &Member| {
             let KitchenSummary { id, status, level, open_orders, .. } = &member.summary;

@@ -32,7 +32,8 @@ struct Row {
 /// `path` is that of a kitchen's report. The command fails if a kitchen has given none, because the sum is then too low.
 pub(crate) async fn run(session: &Session, path: &str, out: Out<'_>) -> Result<(), Failure> {
     let kitchens = Vec::from_iter(list_members(session).await?.into_iter().map(|member| member.summary.id));
-    let rows: Vec<Row> = stream::iter(kitchens).map(|id| fetch_row(session, id, path)).buffered(CONCURRENCY).collect().await;
+    let rows: Vec<Row> =
+        stream::iter(kitchens).map(|id| fetch_row(session, id, path)).buffered(CONCURRENCY).collect().await;
     session.print(out, &json!({ "items": rows }), |rows: &Items<Row>| describe(&rows.items))?;
     match rows.iter().filter(|row| row.totals.is_none()).count() {
         0 => Ok(()),

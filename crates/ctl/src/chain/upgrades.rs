@@ -57,9 +57,13 @@ impl Member {
     fn describe_steps(&self) -> String {
         let Some(rules) = self.summary.rules.map(Rules) else { return self.describe_upgrade() };
         match count_steps(self.list_releases(), rules) {
-            _ if rules < Rules::OLDEST => "It must stop for this upgrade: see docs/operate/upgrades.md#skip-a-release.".to_owned(),
+            _ if rules < Rules::OLDEST => {
+                "It must stop for this upgrade: see docs/operate/upgrades.md#skip-a-release.".to_owned()
+            }
             [0, _] => "None.".to_owned(),
-            [all, safety] => format!("Up to {all}, with {safety} for safety. Run this command in the kitchen to list them."),
+            [all, safety] => {
+                format!("Up to {all}, with {safety} for safety. Run this command in the kitchen to list them.")
+            }
         }
     }
 }
@@ -72,9 +76,7 @@ fn print_rows(
     out: Out<'_>,
 ) -> Result<(), Failure> {
     let field = column.to_lowercase();
-    let to_json = |it: &Member| {
-        json!({ "kitchen": it.summary.id, "releases": it.list_releases(), "rules": it.summary.rules, &field: describe(it) })
-    };
+    let to_json = |it: &Member| json!({ "kitchen": it.summary.id, "releases": it.list_releases(), "rules": it.summary.rules, &field: describe(it) });
     session.print(out, &json!({ "items": Vec::from_iter(members.iter().map(to_json)) }), |rows: &Items<Value>| {
         let row = |row: &Value| ["kitchen", "releases", "rules", &field].map(|name| text(&row[name]));
         table(["KITCHEN", "RUNS", "RULES", column], rows.items.iter().map(row))

@@ -43,7 +43,8 @@ pub async fn hold(session: &Session, zone: Zone, back_in_ms: Option<u64>, out: O
 }
 
 pub async fn resume(session: &Session, zone: Zone, owners: &Override, out: Out<'_>) -> Result<(), Failure> {
-    send(session, "/v1/kitchen/resume", zone, ZoneBody { overrides: owners.owners.clone(), ..ZoneBody::default() }, out).await
+    send(session, "/v1/kitchen/resume", zone, ZoneBody { overrides: owners.owners.clone(), ..ZoneBody::default() }, out)
+        .await
 }
 
 async fn send(session: &Session, path: &str, zone: Zone, body: ZoneBody, out: Out<'_>) -> Result<(), Failure> {

@@ -10,7 +10,9 @@ use crate::{Failure, Out, Session, chain, span, text};
 
 pub async fn run(session: &Session, out: Out<'_>) -> Result<(), Failure> {
     let answer = match session.client.get("/v1/kitchen").await {
-        Err(failure) if failure.lacks_route() && !session.client.is_relayed() => return chain::show_status(session, out).await,
+        Err(failure) if failure.lacks_route() && !session.client.is_relayed() => {
+            return chain::show_status(session, out).await;
+        }
         answer => answer?,
     };
     // The headline is optional: shop tokens are not allowed to read it.

@@ -376,7 +376,11 @@ fn describe(o: &OrderView, json: &Value) -> String {
         ("reason", text(&o.reason)),
     ];
     if is_of_backend(json) {
-        lines.extend([("kitchen", text(&json["kitchen"])), ("total", describe_total(json)), ("time zone", name_zone())]);
+        lines.extend([
+            ("kitchen", text(&json["kitchen"])),
+            ("total", describe_total(json)),
+            ("time zone", name_zone()),
+        ]);
     }
     let handover = ["destination", "table", "phone"].map(|field| (field, &json[field]));
     lines.extend(handover.into_iter().filter(|(_, value)| !value.is_null()).map(|(field, value)| (field, text(value))));

@@ -38,7 +38,8 @@ pub(crate) fn follow_backend(
     // belongs to another kitchen.
     for (order, assignment) in &answer.revoked {
         let cancellation = answer.cancelled.iter().find(|(id, number, _)| (id, number) == (order, assignment));
-        let is_unstarted = kitchen.orders.get(order).is_some_and(|it| it.is_assigned(*assignment) && it.is_returnable());
+        let is_unstarted =
+            kitchen.orders.get(order).is_some_and(|it| it.is_assigned(*assignment) && it.is_returnable());
         if let Some((_, _, reason)) = cancellation.filter(|_| is_unstarted && kitchen.rules().keeps_books()) {
             // If this is refused, the revocation closes the order.
             drop(orders::cancel_order(kitchen, order, reason, archive));

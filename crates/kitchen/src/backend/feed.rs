@@ -60,7 +60,7 @@ pub enum News {
         details: Option<Box<crate::ticket::OrderDetails>>,
         /// The guest's allergy.
         #[serde(default, skip_serializing_if = "crate::is_zero")]
-        allergy: crate::allergens::Allergy,
+        allergy: Box<crate::allergens::Allergy>,
         /// The price of each different item. Since rules version 12.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         prices: Vec<(crate::Item, crate::dish::Price)>,

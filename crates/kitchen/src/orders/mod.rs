@@ -37,7 +37,6 @@ pub(crate) use counter::sides::{finish_orders_without_pizzas, update_sides};
 pub(crate) use intake::cancelling::cancel_order;
 pub(crate) use intake::changes::change_order;
 pub(crate) use intake::closing::{abandon_order, fail_order};
-pub(crate) use intake::returning::{announce_pause, return_due_at, return_orders};
 pub(crate) use intake::days::review_day_start;
 pub(crate) use intake::handing_out::{collect_order, repeat_hand_out};
 pub(crate) use intake::identity::{cancel_or_remember, measure_age};
@@ -47,6 +46,7 @@ pub(crate) use intake::opening::{
     StoredHours, check_hours, drain, list_orders_outside_hours, localize_hours, put_hours,
 };
 pub(crate) use intake::placing::{add_order, admit, import_order, place_order};
+pub(crate) use intake::returning::{announce_pause, return_due_at, return_orders};
 pub(crate) use intake::shops::{check_shop, find_order_owner};
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -31,7 +31,8 @@ pub(super) async fn connect(options: Options, Args { name, webhook }: Args) -> R
         let target = backend.options().webhooks.check_target(&url).await.map_err(|why| anyhow!("{why}"))?;
         let body = WebhookBody { url, shop: Some(name.to_string()), rotate_secret: false, headers: None };
         let new = build_webhook(&body, name.as_str(), &target).map_err(|why| anyhow!(why))?;
-        let find = async || anyhow::Ok(backend.store().list_webhooks().await?.into_iter().find(|it| it.id == name.as_str()));
+        let find =
+            async || anyhow::Ok(backend.store().list_webhooks().await?.into_iter().find(|it| it.id == name.as_str()));
         anyhow::ensure!(
             find().await?.is_none_or(|old| old.shop == body.shop),
             "the webhook {name} exists for another purpose: choose another name for the shop"

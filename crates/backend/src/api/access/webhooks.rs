@@ -129,7 +129,8 @@ pub(crate) async fn test_alerts(
         backend.store().write(move |c| Box::pin(store::record_alert(c, attempt, false))).await?;
     }
     describe_failures(&failed).map_or(Ok(()), |why| Err(Problem::new(Kind::WebhookTarget, why)))?;
-    let items = receivers.iter().map(|(webhook, endpoint)| build_webhook_view(webhook, [0; 3], None, endpoint, wall_ms()));
+    let items =
+        receivers.iter().map(|(webhook, endpoint)| build_webhook_view(webhook, [0; 3], None, endpoint, wall_ms()));
     Ok(JsonBody(Webhooks { items: items.collect() }))
 }
 
@@ -200,5 +201,11 @@ async fn describe_webhook(
     generated: Option<&Secret>,
 ) -> Result<WebhookView, Problem> {
     let endpoint = backend.store().read_endpoint(webhook).await?.unwrap_or_default();
-    Ok(build_webhook_view(webhook, backend.store().count_deliveries(&webhook.id).await?, generated, &endpoint, wall_ms()))
+    Ok(build_webhook_view(
+        webhook,
+        backend.store().count_deliveries(&webhook.id).await?,
+        generated,
+        &endpoint,
+        wall_ms(),
+    ))
 }

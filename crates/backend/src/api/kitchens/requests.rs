@@ -37,18 +37,24 @@ pub(crate) async fn relay(
     Json(call): Json<KitchenCall>,
 ) -> Result<JsonBody<RelayedResponse>, Problem> {
     if !call.is_valid() || call.body.to_string().len() > BODY_BYTES_MAX {
-        let detail = "give the method GET, POST, PUT or DELETE, a path that begins with /v1/, and a body of at most 16 KiB";
+        let detail =
+            "give the method GET, POST, PUT or DELETE, a path that begins with /v1/, and a body of at most 16 KiB";
         return Err(Problem::new(Kind::Invalid, detail));
     }
     super::find(&backend, &id).await?;
-    let state = backend.kitchens.directory().find(&id, backend.options(), backend.core.now()).map(|kitchen| kitchen.state);
+    let state =
+        backend.kitchens.directory().find(&id, backend.options(), backend.core.now()).map(|kitchen| kitchen.state);
     if matches!(state, Some(KitchenState::Unreachable | KitchenState::Unknown)) {
-        return Err(Problem::new(Kind::KitchenUnreachable, format!("kitchen {id} is out of reach, so nothing was changed")));
+        return Err(Problem::new(
+            Kind::KitchenUnreachable,
+            format!("kitchen {id} is out of reach, so nothing was changed"),
+        ));
     }
     let actor = entry.actor.split_once(": ").map(|(_, actor)| actor.to_owned()).unwrap_or_default();
     // The reason may name a guest, so only the kitchen keeps it. An erasure reaches it there.
     let reason = std::mem::take(&mut entry.reason);
-    let sender = RelaySender { name: entry.name.clone(), role: operator.holder.role.as_str().to_owned(), actor, reason };
+    let sender =
+        RelaySender { name: entry.name.clone(), role: operator.holder.role.as_str().to_owned(), actor, reason };
     let entry = entry.with_detail(format!("{} {}", call.method, call.path));
     match backend.exchange.relay(&id, (sender, call), entry).await {
         Ok(response) => Ok(JsonBody(response)),

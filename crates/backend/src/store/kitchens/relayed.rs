@@ -22,7 +22,12 @@ pub(crate) struct NewRequest {
 
 impl Store {
     /// Returns the unanswered requests that an inbox may run. Their `valid_ms` counts from `wall`.
-    pub(crate) async fn list_requests(&self, kitchen: &Id, inbox: &Id, wall: u64) -> Result<Vec<RelayedRequest>, Error> {
+    pub(crate) async fn list_requests(
+        &self,
+        kitchen: &Id,
+        inbox: &Id,
+        wall: u64,
+    ) -> Result<Vec<RelayedRequest>, Error> {
         let sql = "SELECT id, content, expires_wall FROM relayed_requests \
                    WHERE kitchen = $1 AND inbox IN ('', $2) AND response = '' AND expires_wall > $3 ORDER BY expires_wall, id LIMIT $4";
         let query = sqlx::query(sql).bind(kitchen.as_str()).bind(inbox.as_str()).bind(int(wall)).bind(REQUESTS_MAX);
@@ -41,7 +46,8 @@ impl Store {
 }
 
 pub(crate) async fn add_request(connection: &mut AnyConnection, new: NewRequest, wall: u64) -> Result<(), Error> {
-    let query = sqlx::query("INSERT INTO relayed_requests (id, kitchen, content, expires_wall) VALUES ($1, $2, $3, $4)");
+    let query =
+        sqlx::query("INSERT INTO relayed_requests (id, kitchen, content, expires_wall) VALUES ($1, $2, $3, $4)");
     let query = query.bind(new.id.as_str()).bind(new.kitchen.as_str()).bind(to_json(&(&new.sender, &new.call)));
     query.bind(int(new.expires_wall)).execute(&mut *connection).await?;
     add_change(connection, RELAY, new.kitchen.as_str(), wall).await

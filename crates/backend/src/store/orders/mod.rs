@@ -206,7 +206,9 @@ pub(crate) async fn add_order(
     let change =
         Change { standing: row.standing.clone(), what, reason: Some(row.reason.clone()), returned_by: None, why };
     let notified = [word(&row.standing.kitchen), ""];
-    let is_new = Revision { statement: INSERT, row: &row, edited: None, change: &change, notified, wall }.write(connection).await?;
+    let is_new = Revision { statement: INSERT, row: &row, edited: None, change: &change, notified, wall }
+        .write(connection)
+        .await?;
     Ok(is_new.then_some(OrderRow { revision: 1, changed_wall: wall, ..row }))
 }
 
@@ -279,7 +281,9 @@ pub(crate) async fn amend_order(
     query.bind(to_json(&row.amendment)).bind(row.id.as_str()).execute(&mut *connection).await?;
     let change = Change { standing: row.standing.clone(), what, reason: None, returned_by: None, why: None };
     let notified = [word(&row.standing.kitchen), ""];
-    Revision { statement: UPDATE, row, edited: before.as_ref(), change: &change, notified, wall }.write(connection).await?;
+    Revision { statement: UPDATE, row, edited: before.as_ref(), change: &change, notified, wall }
+        .write(connection)
+        .await?;
     (row.revision, row.changed_wall) = (row.revision + 1, wall);
     Ok(())
 }

@@ -43,7 +43,8 @@ mod tests {
     #[test]
     fn manual_lists_exactly_these_routes() {
         let manual = include_str!("../../../../../docs/operate/head-office.md");
-        let table = manual.lines().skip_while(|line| !line.starts_with("| Head office can")).take_while(|it| !it.is_empty());
+        let table =
+            manual.lines().skip_while(|line| !line.starts_with("| Head office can")).take_while(|it| !it.is_empty());
         let listed = table.flat_map(|row| row.split('`')).filter_map(|cell| cell.split_once(" /v1/"));
         let listed = Vec::from_iter(listed.map(|(method, path)| format!("{method} /v1/{path}")));
         assert_eq!(listed, Vec::from_iter(RELAYED.iter().map(|(method, path)| format!("{method} {path}"))));

@@ -31,8 +31,9 @@ pub(crate) async fn guard(api: &Api, mut request: Request, next: Next) -> Respon
             shares::assign_connection(&request, &caller);
             request.extensions_mut().insert(caller.clone());
             // Head office has no token with which another node could admit it.
+            let is_own = matches!(caller, Caller::HeadOffice { .. });
             let is_handled_here = is_handled_here(api, request.uri().path());
-            let mut response = match matches!(caller, Caller::HeadOffice { .. }) || is_handled_here.await {
+            let mut response = match is_handled_here.await || is_own {
                 true => Box::pin(super::body::handle_here(api, request, next)).await.into_response(),
                 false => forward::to_leader(api, request, next).await,
             };

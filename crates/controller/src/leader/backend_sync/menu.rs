@@ -58,11 +58,5 @@ async fn send_menu(shared: &Shared, client: &BackendClient) -> Result<u64, Error
     let (menu, revision) =
         shared.node.with_kitchen(|kitchen| (collect_menu(kitchen.recipes().cloned()), kitchen.menu_revision()));
     let menu = convert(move || describe_menu(&menu, revision).menu).await;
-    client
-        .put_menu(&MenuDocumentBody {
-            revision,
-            menu,
-            ..MenuDocumentBody::default() })
-        .await
-        .map(|()| revision)
+    client.put_menu(&MenuDocumentBody { revision, menu, ..MenuDocumentBody::default() }).await.map(|()| revision)
 }

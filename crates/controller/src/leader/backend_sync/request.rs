@@ -55,7 +55,7 @@ pub(crate) fn build_with_guests(kitchen: &Kitchen, now: Millis, what: RequestCon
     let open = open.filter_map(|order| Some((find_held(order)?, Allergy::new(order.allergy.avoid.clone()))));
     let changed = kitchen.feed().take(request.outcomes.len()).filter_map(|outcome| {
         let KitchenNews::Items { order, assignment, allergy, .. } = &outcome.news else { return None };
-        Some((Held { order: id(order), assignment: *assignment }, allergy.clone()))
+        Some((Held { order: id(order), assignment: *assignment }, Allergy::clone(allergy)))
     });
     let erased = kitchen.feed().take(request.outcomes.len()).filter_map(|outcome| match &outcome.news {
         KitchenNews::Erased { order, .. } => Some(id(order)),
@@ -108,7 +108,11 @@ fn series(kitchen: &Kitchen) -> Id {
 /// Returns the ID under which the backend knows an order.
 pub(super) fn id(order: &OrderId) -> Id {
     let own = order.as_str();
-    own.strip_suffix(TWIN_SUFFIX).filter(|id| !id.is_empty()).unwrap_or(own).parse::<Id>().expect("every order ID is a valid ID")
+    own.strip_suffix(TWIN_SUFFIX)
+        .filter(|id| !id.is_empty())
+        .unwrap_or(own)
+        .parse::<Id>()
+        .expect("every order ID is a valid ID")
 }
 
 fn outcome(outcome: &FeedOutcome) -> Outcome {
@@ -124,8 +128,13 @@ fn outcome(outcome: &FeedOutcome) -> Outcome {
         },
         KitchenNews::Items { order, assignment, status, items, answered, refusal, details, prices, allergy: _ } => {
             let refusal = refusal.as_deref().map(brigade_kitchen::render_text);
-            let change =
-                Some(ItemReport { items: items.clone(), answered: *answered, refusal, details: details.clone(), sale: Sale::new(prices, None) });
+            let change = Some(ItemReport {
+                items: items.clone(),
+                answered: *answered,
+                refusal,
+                details: details.clone(),
+                sale: Sale::new(prices, None),
+            });
             News::Order {
                 order: id(order),
                 assignment: *assignment,

@@ -180,7 +180,7 @@ pub(in crate::orders) fn report_items(kitchen: &mut Kitchen, order: &Order, refu
             answered,
             refusal,
             details,
-            allergy: order.allergy.clone(),
+            allergy: Box::new(order.allergy.clone()),
             prices: if kitchen.rules().keeps_books() { kitchen.list_prices(order) } else { Vec::new() },
         };
         kitchen.feed.push(news, &kitchen.clock);

@@ -10,7 +10,7 @@ use crate::orders::order::{ArchivedOrder, Order, OrderStatus, archive_key, archi
 use crate::orders::pizza::{DiscardReason, Pizza, PizzaState};
 use crate::orders::{doubts, food_safety};
 use crate::state::rows::{Row, encode};
-use crate::{Kitchen, Millis, OrderId, PizzaId, journal, people, work};
+use crate::{Kitchen, OrderId, PizzaId, journal, people, work};
 
 /// Closes an order, and moves the order and its pizzas to the archive. This is the only place where orders are closed.
 pub(in crate::orders) fn end_order(kitchen: &mut Kitchen, id: &OrderId, status: OrderStatus, reason: Option<Message>) {

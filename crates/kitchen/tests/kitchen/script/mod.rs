@@ -23,7 +23,7 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 38] = [
+const CHAPTERS: [fn(&mut Line); 39] = [
     people::set_up,
     people::manage_tokens_and_webhooks,
     people::enrol,

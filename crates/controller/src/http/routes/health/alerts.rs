@@ -44,7 +44,8 @@ pub(crate) async fn test(State(api): State<Api>) -> Result<Answer<Webhooks>, Pro
     if !failures.is_empty() {
         return Err(Problem::new(Kind::WebhookTarget, failures.join("; ")));
     }
-    let describe = |row: &WebhookRow| build_webhook_view(&row.webhook, row.counts, None, &row.endpoint, api.node().now());
+    let describe =
+        |row: &WebhookRow| build_webhook_view(&row.webhook, row.counts, None, &row.endpoint, api.node().now());
     let items = list_rows(api.node()).iter().map(describe).collect();
     Ok(api.read_now(|_, _| Webhooks { items }))
 }

@@ -92,7 +92,8 @@ pub(crate) async fn put(
         && read_id.is_none_or(|read_id| read_id == id.as_str())
         && version != before.version
     {
-        let detail = format!("recipe {id} is now at version {}: read it again, then repeat your change", before.version);
+        let detail =
+            format!("recipe {id} is now at version {}: read it again, then repeat your change", before.version);
         return Err(Problem::new(Kind::VersionChanged, detail));
     }
     // A client that does not know the flag must not confirm the allergens by leaving it out.
