@@ -2,7 +2,8 @@
 
 import { access } from "./access.js";
 import { decideConflict } from "./allergy-actions.js";
-import { confirm, describeFailure, illustrate, nameScreen } from "./dialog.js";
+import { confirm, illustrate, nameScreen } from "./dialog.js";
+import { describeFailure } from "./failure.js";
 import { listItems } from "./items.js";
 import { ask, askAny } from "./link.js";
 import { drawPizzaTicket, toReadingTicket, toTicket } from "./shift/ticket-data.js";
@@ -35,7 +36,9 @@ export async function holdAll(isUrgent = false) {
   }
   if (isUrgent) return;
   const own = access.open ? nameScreen() : `${access.name}: ${nameScreen()}`;
-  const sign = choice("sign_hold", "/v1/kitchen/hold", { signed: true, body: { override: [own] } });
+  const input = { type: "number", min: 1, max: 720, value: 5 };
+  const field = { name: "back_in_ms", label: t("hold.back_in"), input, read: minutes => minutes * 60_000 };
+  const sign = choice("sign_hold", "/v1/kitchen/hold", { signed: true, body: { override: [own] }, field });
   confirm(t("hold.done", { time: formatTime(Date.now()) }), [sign], [], t("hold.later"));
 }
 

@@ -4,8 +4,9 @@
 
 import { may } from "./access.js";
 import { Addendum } from "./addendum.js";
-import { confirm, describeFailure } from "./dialog.js";
+import { confirm } from "./dialog.js";
 import { h } from "./dom.js";
+import { describeFailure } from "./failure.js";
 import { ask } from "./link.js";
 import { toTicket } from "./shift/ticket-data.js";
 import { t, translate } from "./text.js";

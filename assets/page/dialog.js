@@ -2,7 +2,7 @@
 
 import { may } from "./access.js";
 import { h, patch } from "./dom.js";
-import { explainFailure } from "./failure.js";
+import { describeFailure } from "./failure.js";
 import { ask } from "./link.js";
 import { store } from "./store.js";
 import { describeProblem, t } from "./text.js";
@@ -24,7 +24,7 @@ export function confirm(title, all, facts = [], close = t("dialog.cancel")) {
   asked = { title, facts, choices, close: choices.length ? close : t("dialog.close"), chosen: choices.length === 1 ? choices[0] : null, busy: false, fault: "", owners: [] };
   draw();
   if (!dialog.open) dialog.showModal();
-  dialog.querySelector("input:not(:disabled)")?.focus();
+  dialog.querySelector("input:not(:disabled, [name=field][value])")?.focus();
 }
 
 /** Adds figures to the open dialog once they have loaded. The dialog also works without them. */
@@ -33,9 +33,6 @@ export async function illustrate(loading) {
   own.figures = await loading.catch(() => []);
   if (own === asked && dialog.open && own.figures.length > 0) draw();
 }
-
-/** Returns the message for a failed request. All actions can safely be sent again: the second request is rejected or changes nothing. */
-export const describeFailure = error => (error.problem ? describeProblem(error.problem) : explainFailure(error));
 
 function draw() {
   const { title, facts, choices, close, chosen, busy, fault, owners } = asked, label = chosen?.label ?? t("dialog.confirm");

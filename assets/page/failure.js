@@ -36,3 +36,9 @@ export function explainFailure(error, unknown = "dialog.no_response") {
   if (reportFault(error)) return t("page.fault", { error });
   return error.problem && error.status < 500 ? describeProblem(error.problem) : t(unknown);
 }
+
+/**
+ * Returns the message for a failed request. All actions can safely be sent again: the second request is rejected or changes nothing.
+ * @param {any} error
+ */
+export const describeFailure = error => (error.problem ? describeProblem(error.problem) : explainFailure(error));

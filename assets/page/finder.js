@@ -46,8 +46,9 @@ class Search {
  * Without words, the dialog lists the open orders.
  * @param {(path: string) => Promise<{ json: any }>} ask Sends a request.
  * @param {(order: any) => unknown} choose Shows an order with its actions.
+ * @param {string} [scope] Says which orders are searched, unless all are.
  */
-export function openFinder(ask, choose) {
+export function openFinder(ask, choose, scope) {
   const modal = openModal("finder", t("find.title"));
   let search = new Search("");
   const run = async (/** @type {Search} */ own) => {
@@ -77,6 +78,7 @@ export function openFinder(ask, choose) {
         h("input", { type: "search", maxlength: 100, placeholder: label, "aria-label": label, oninput }),
         h("button", { onclick: modal.close }, t("dialog.close")),
       ),
+      scope ? h("p.soft", { key: "scope" }, scope) : false,
       h(
         "div.found",
         { key: "found", "aria-busy": String(isBusy) },

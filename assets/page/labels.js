@@ -1,7 +1,7 @@
 // Shows and prints the labels of an order. A plain link can't send the token, so the pictures are fetched and embedded.
 
-import { describeFailure } from "./dialog.js";
 import { h, patch } from "./dom.js";
+import { describeFailure } from "./failure.js";
 import { link } from "./link.js";
 import { findOrderOfPizza, nameDish } from "./store.js";
 import { t } from "./text.js";

@@ -3,8 +3,9 @@
 /** @import { InvitationView, InvitedView, TokenView } from "kitchen-api" */
 
 import { may } from "./access.js";
-import { confirm, describeFailure } from "./dialog.js";
+import { confirm } from "./dialog.js";
 import { h, patch } from "./dom.js";
+import { describeFailure } from "./failure.js";
 import { ask, isMember } from "./link.js";
 import { store } from "./store.js";
 import { HOUR, formatHour, formatInZone, t } from "./text.js";

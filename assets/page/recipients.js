@@ -3,8 +3,8 @@
 /** @import { Order } from "./allergy.js" */
 
 import { may } from "./access.js";
-import { describeFailure } from "./dialog.js";
 import { h } from "./dom.js";
+import { describeFailure } from "./failure.js";
 import { listItems } from "./items.js";
 import { ask } from "./link.js";
 import { openModal } from "./modal.js";

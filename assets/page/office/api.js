@@ -46,6 +46,19 @@ export async function send(method, path, body, actor) {
 }
 
 /**
+ * Returns a function that calls a kitchen's own API through the backend. It throws the kitchen's refusal as `request` does.
+ * @param {string} kitchen
+ */
+export const relayTo =
+  kitchen =>
+  async (/** @type {string} */ path, method = "GET", /** @type {object | undefined} */ body = undefined) => {
+    const call = { method: "POST", body: { method, path, body }, limitMs: 15_000 };
+    const { json } = await ask(`/v1/kitchens/${encodeURIComponent(kitchen)}/requests`, call);
+    if (json.status >= 300) throw Object.assign(new Error(json.body.detail), { problem: json.body });
+    return json.body;
+  };
+
+/**
  * Stops the browser from submitting a form, and returns a function that reads its fields.
  * @param {SubmitEvent} event
  */

@@ -10,6 +10,7 @@ import { drawArea } from "./area.js";
 import { drawHealth } from "./health.js";
 import { drawCells, drawEscalations, drawList, drawOrders, drawStatus, say } from "./lists.js";
 import { sayLine } from "./log.js";
+import { drawRemoteActions } from "./remote.js";
 
 const WEEKDAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 const WEEKDAY = new Intl.DateTimeFormat(locale, { weekday: "long", timeZone: "UTC" });
@@ -95,6 +96,7 @@ export function draw({ kitchen, report, health, escalations, orders, log }) {
       h("a.end", { href: `#counter/${kitchen.id}` }, t("office.order_here")),
     ),
     h("p.soft", {}, facts.filter(Boolean).join(" · ")),
+    drawRemoteActions(kitchen, health),
     kitchen.configuration_refused && h("p.warn", {}, t("cluster.refused", { reason: kitchen.configuration_refused })),
     report?.overview && drawLine(report.overview, kitchen.status),
     drawHealth(health),

@@ -157,7 +157,7 @@ function drawWarnings(order, titled) {
  */
 export function drawStatus(status, level) {
   const isRunning = ["NORMAL", "DEGRADED"].includes(status);
-  if (isRunning && level === "alarm") return h("b.bad", {}, t("office.stopped"));
+  if (isRunning && level === "alarm") return h("b.bad", {}, t("office.alarm"));
   const shown = isRunning && level === "ok" ? "NORMAL" : status;
   return h("b", { class: tone(shown) }, translate("kitchen", shown));
 }

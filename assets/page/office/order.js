@@ -10,14 +10,21 @@ import { describeAllergy } from "../allergy.js";
 import { openModal } from "../modal.js";
 import { t, translate } from "../text.js";
 import { drawTicket } from "../ticket.js";
-import { formatTime, nameDestination, nameOrder } from "../words.js";
+import { formatPrice, formatTime, nameDestination, nameOrder } from "../words.js";
 import { ask, send } from "./api.js";
+import { confirmChange, settleOrder } from "./remote.js";
 
 /** @typedef {Map<string, string | undefined>} Titles The titles of the dishes, by recipe. */
 
 /** @param {Titles} titles */
-export const drawFindButton = titles =>
-  h("button.find", { key: "find", onclick: () => openFinder(ask, order => showOrder(order, titles)) }, t("find.title"));
+export function drawFindButton(titles) {
+  const find = async (/** @type {string} */ path) => {
+    const { json } = await ask(path);
+    return { json: { ...json, items: json.items.map((/** @type {OrderView} */ order) => addTitles(order, titles)) } };
+  };
+  const onclick = () => openFinder(find, order => showOrder(order, titles), t("office.find_scope"));
+  return h("button.find", { key: "find", onclick }, t("find.title"));
+}
 
 /**
  * The backend's orders have no names, and no allergens, for their dishes.
@@ -48,6 +55,7 @@ export function showOrder(order, titles) {
     nameDestination(order),
     order.phone,
     order.reference,
+    order.total && formatPrice(order.total.amount, order.total.currency),
   ];
   const carryOut = async () => {
     const { json, fault } = await send("POST", `/v1/orders/${order.id}/${route}`, {});
@@ -57,6 +65,13 @@ export function showOrder(order, titles) {
   const amend = () => {
     modal.close();
     return new Addendum(named, ask);
+  };
+  const settle = (/** @type {"collect" | "write_off"} */ way) => {
+    const onclick = () => {
+      modal.close();
+      confirmChange(`${nameOrder(order)}: ${t(`remote.${way}`)}`, t(`remote.${way}.note`), () => settleOrder(order, way));
+    };
+    return h("button", { name: way, onclick }, t(`remote.${way}`));
   };
   const draw = (isAsking = false, fault = "") =>
     modal.draw(
@@ -69,6 +84,7 @@ export function showOrder(order, titles) {
         "div.row",
         { key: String(isAsking) },
         !isAsking && (isOpen || order.status === "READY") && h("button", { onclick: amend }, t("allergy.add")),
+        !isAsking && order.status === "READY" && [settle("collect"), settle("write_off")],
         isAsking
           ? h("button.danger", { "data-tap": order.id, onclick: carryOut }, t("dialog.confirm"))
           : h("button.bad", { onclick: () => draw(true) }, t(`action.${action}`)),

@@ -1,6 +1,6 @@
 // The first view of head office: one page of kitchens with the problems first, open escalations, and the latest orders.
 
-/** @import { EscalationView, ImportGroupView, KitchenSummary, MenuView, OrderPage, OverviewPage } from "backend-api" */
+/** @import { EscalationView, ImportGroupView, KitchenSummary, OrderPage, OverviewPage } from "backend-api" */
 
 import { h } from "../dom.js";
 import { t } from "../text.js";
@@ -11,15 +11,12 @@ import { drawImports, isAboutImports, loadImports } from "./imports.js";
 import { drawEscalations, drawOrders, drawStatus, linkKitchen, say } from "./lists.js";
 import { drawFindButton } from "./order.js";
 import { KitchenSearch } from "./search.js";
+import { readTitles, titles } from "./titles.js";
 
-/** The menu is needed only for the titles of dishes, and the backend must merge it from all kitchens. */
-const MENU_KEEP_MS = 60_000;
 /** @type {Record<string, string>} */
 const TONES = { ok: "good", warning: "warn", alarm: "bad" };
 
 const search = new KitchenSearch();
-/** @type {{ readAt: number, titles: Map<string, string | undefined> }} */
-const menu = { readAt: 0, titles: new Map() };
 
 export async function load() {
   const kitchens = await search.load();
@@ -28,14 +25,7 @@ export async function load() {
     read("/v1/orders?limit=20"),
     read("/v1/escalations?open=true&limit=10"),
   ]);
-  if (orders.items.length > 0 && Date.now() - menu.readAt > MENU_KEEP_MS) {
-    /** @type {MenuView} */
-    const { items, sold_out } = await read("/v1/menu");
-    Object.assign(menu, {
-      readAt: Date.now(),
-      titles: new Map([...items, ...sold_out].map(offer => [offer.recipe, offer.title])),
-    });
-  }
+  if (orders.items.length > 0) await readTitles();
   /** @type {ImportGroupView[]} */
   const groups = await readIfAllowed("/v1/import-groups");
   return { kitchens, groups, orders: orders.items, escalations: escalations.items, imports: await loadImports() };
@@ -78,9 +68,9 @@ export const draw = ({ kitchens, orders, escalations, imports, groups }) => [
   drawImports(imports),
   drawEscalations(escalations.filter(escalation => !isAboutImports(escalation) || imports.length === 0)),
   h("h2", { key: "title" }, t("view.kitchens")),
-  search.draw(kitchens, drawFindButton(menu.titles)),
+  search.draw(kitchens, drawFindButton(titles)),
   h("div.cards", { key: "cards" }, kitchens.items.map(drawCard)),
-  drawOrders(orders, menu.titles),
+  drawOrders(orders, titles),
   drawAnswers(groups),
 ];
 

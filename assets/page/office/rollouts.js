@@ -1,18 +1,22 @@
 // Changes of recipes and settings: their difference, their way from a group to all kitchens, and who runs which version.
 
-/** @import { Difference, KitchenSummary, PreviewView, RolloutView, StepPreviews } from "backend-api" */
+/** @import { Difference, KitchenHealthView, KitchenSummary, PreviewView, RolloutView, StepPreviews } from "backend-api" */
 
 import { h } from "../dom.js";
 import { describeFinding } from "../editor/findings.js";
 import { t, translate } from "../text.js";
-import { formatTime, table } from "../words.js";
+import { formatPrice, formatTime, table } from "../words.js";
 import { page, read, readForm, send } from "./api.js";
 import { drawCells, linkKitchen } from "./lists.js";
+import { confirmChange, finishUpgrades } from "./remote.js";
 import { KitchenSearch } from "./search.js";
+import { currencies, readTitles, titles } from "./titles.js";
 
 const EXAMPLE = JSON.stringify({ recipes: {}, settings: { promise_ms: 1_500_000 } });
 /** @type {Record<string, string>} */
 const TONES = { scheduled: "busy", trial: "warn", released: "good" };
+
+const SUBJECTS_MAX = 4;
 
 const search = new KitchenSearch();
 /** @type {{ started: number, fault: string, checked: { id: string, body: object, preview: PreviewView } | null }} */
@@ -25,11 +29,14 @@ let doubt = { id: "", step: "", warnings: /** @type {string[]} */ ([]) };
 export async function load() {
   /** @type {{ items: RolloutView[] }} */
   const rollouts = await read("/v1/rollouts");
-  return { rollouts: rollouts.items, kitchens: await search.load({ sort: "name" }) };
+  /** @type {[{ items: KitchenHealthView[] }, void]} */
+  const [reports] = await Promise.all([read("/v1/kitchen-problems"), readTitles()]);
+  const finishable = reports.items.filter(report => report.finishable_rules).length;
+  return { rollouts: rollouts.items, finishable, kitchens: await search.load({ sort: "name" }) };
 }
 
 /** @param {Awaited<ReturnType<typeof load>>} data */
-export const draw = ({ rollouts, kitchens }) => [
+export const draw = ({ rollouts, kitchens, finishable }) => [
   h(
     "div.halves",
     { key: "halves" },
@@ -42,13 +49,38 @@ export const draw = ({ rollouts, kitchens }) => [
     ),
   ),
   h("h2", {}, t("rollout.versions")),
-  search.draw(kitchens),
+  search.draw(kitchens, finishable > 0 && drawFinish(finishable)),
   h(
     "div.panel.scroll",
     { key: "versions", tabindex: 0 },
     table(["column.kitchen", "column.configuration", "column.software"], kitchens.items.map(drawVersions)),
   ),
 ];
+
+/** @param {number} count Number of kitchens whose upgrade waits only for this. */
+function drawFinish(count) {
+  const title = t("remote.finish_all", { count });
+  const onclick = () => confirmChange(title, t("remote.finish.note"), () => finishUpgrades({ all: true }));
+  return h("button", { key: "finish", name: "finish", onclick }, title);
+}
+
+/**
+ * Returns the dish or the setting that a difference is about, the name of the value, and the currency if that is a price.
+ * @param {Difference} difference
+ */
+function describeField({ field, after }) {
+  const [kind, id = "", ...rest] = field.split(".");
+  if (kind === "settings") return { subject: translate("setting", id), value: rest.join(" ") };
+  const subject = titles.get(id) || /** @type {{ title?: string } | null} */ (after)?.title || id;
+  const isPrice = rest.join(".") === "price.amount";
+  return { subject, value: isPrice ? t("rollout.price") : rest.join(" "), currency: isPrice && currencies.get(id) };
+}
+
+/** @param {Difference[]} differences */
+function nameSubjects(differences) {
+  const subjects = [...new Set(differences.map(difference => describeField(difference).subject))];
+  return [...subjects.slice(0, SUBJECTS_MAX), ...(subjects.length > SUBJECTS_MAX ? ["…"] : [])].join(", ");
+}
 
 /** @param {Partial<typeof draft>} change */
 function update(change) {
@@ -139,11 +171,14 @@ async function start({ target }) {
 /** @param {Difference[]} differences */
 function drawDifferences(differences) {
   if (differences.length === 0) return h("p.soft", {}, t("rollout.no_difference"));
-  const show = (/** @type {unknown} */ value, /** @type {string} */ absent) =>
-    value === null ? h("span.soft", {}, t(absent)) : JSON.stringify(value);
-  const rows = differences.map(({ field, before, after }) =>
-    h("tr", {}, drawCells([field, show(before, "rollout.own"), show(after, "rollout.removed")])),
-  );
+  const rows = differences.map(difference => {
+    const { subject, value, currency } = describeField(difference);
+    const format = (/** @type {unknown} */ it) => (currency ? formatPrice(it, currency) : JSON.stringify(it));
+    const show = (/** @type {unknown} */ it, /** @type {string} */ absent) =>
+      it === null ? h("span.soft", {}, t(absent)) : format(it);
+    const name = h("span", { title: difference.field }, [subject, value].filter(Boolean).join(": "));
+    return h("tr", {}, drawCells([name, show(difference.before, "rollout.own"), show(difference.after, "rollout.removed")]));
+  });
   return h("div.scroll", { tabindex: 0 }, table(["column.field", "column.before", "column.after"], rows));
 }
 
@@ -160,8 +195,9 @@ function drawRollout(rollout) {
       "div.row",
       {},
       h("b", {}, t(`rollout.${state}`, { group })),
-      h("span.soft.end", { title: id }, `${rollout.added_by} · ${formatTime(rollout.changed_at)}`),
+      h("span.soft.end", {}, `${id} · ${rollout.added_by} · ${formatTime(rollout.changed_at)}`),
     ),
+    h("p", {}, nameSubjects(differences)),
     version > 0 && h("p", {}, t("rollout.progress", { version, ...progress })),
     nextAt &&
       h("p", {}, t(state === "trial" ? "rollout.released_at" : "rollout.starts_at", { time: formatTime(nextAt) })),

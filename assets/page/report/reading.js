@@ -1,6 +1,6 @@
 // Reads a part of the kitchen's history while it is on the screen. Such a read costs the replica more than others, so it is repeated rarely.
 
-import { describeFailure } from "../dialog.js";
+import { describeFailure } from "../failure.js";
 import { ask, link } from "../link.js";
 import { askDemo } from "../stage/api.js";
 import { listeners } from "../store.js";

@@ -2,8 +2,9 @@
 
 /** @import { KitchenReport, OrderView } from "kitchen-api" */
 
-import { confirm, describeFailure } from "../dialog.js";
+import { confirm } from "../dialog.js";
 import { h } from "../dom.js";
+import { describeFailure } from "../failure.js";
 import { listeners, store } from "../store.js";
 import { locale, t } from "../text.js";
 import { formatTime, nameOrder } from "../words.js";

@@ -1,11 +1,11 @@
-// The form for the opening hours.
+// The form for the opening hours, in a kitchen and at head office.
 
 /** @import { HoursView, KitchenView } from "kitchen-api" */
 
 import { h } from "../dom.js";
 import { field, textInput, tick, timeInput } from "../fields.js";
+import { Form } from "../form.js";
 import { locale, t } from "../text.js";
-import { Form, send } from "./form.js";
 
 /** @typedef {{ key: string, periods: string[][] }} Day A weekday or a date, with the opening and closing time of each period. */
 
@@ -34,7 +34,11 @@ const writeDays = days =>
     ]),
   );
 
-async function readHours() {
+/** @typedef {(path: string, method?: string, body?: object) => Promise<any>} Send Calls the kitchen's API. */
+/** @typedef {Form<Awaited<ReturnType<typeof readHours>>>} HoursForm */
+
+/** @param {Send} send */
+async function readHours(send) {
   /** @type {[HoursView, KitchenView]} */
   const [{ hours, orders_outside }, { time_zone }] = [await send(PATH), await send("/v1/kitchen")];
   return {
@@ -47,18 +51,27 @@ async function readHours() {
   };
 }
 
-const form = new Form("office.hours", readHours, ({ isAlwaysOpen, weekly, exceptions, lastOrderMs }) =>
-  isAlwaysOpen
-    ? send(PATH, "DELETE", {})
-    : send(PATH, "PUT", { weekly: writeDays(weekly), exceptions: writeDays(exceptions), last_order_ms: lastOrderMs }),
-);
+/**
+ * Returns the function that draws the form.
+ * @param {Send} send
+ * @param {() => void} changed
+ */
+export function createHours(send, changed) {
+  const form = new Form("office.hours", () => readHours(send), ({ isAlwaysOpen, weekly, exceptions, lastOrderMs }) =>
+    isAlwaysOpen
+      ? send(PATH, "DELETE", {})
+      : send(PATH, "PUT", { weekly: writeDays(weekly), exceptions: writeDays(exceptions), last_order_ms: lastOrderMs }),
+  changed);
+  return () => drawHours(form);
+}
 
 /**
+ * @param {HoursForm} form
  * @param {string} text
  * @param {string} label
  * @param {() => unknown} change Adds or removes fields.
  */
-const button = (text, label, change) =>
+const button = (form, text, label, change) =>
   h(
     "button.quiet",
     {
@@ -74,10 +87,11 @@ const button = (text, label, change) =>
   );
 
 /**
+ * @param {HoursForm} form
  * @param {Day} day
  * @param {string} name
  */
-function drawPeriods({ periods }, name) {
+function drawPeriods(form, { periods }, name) {
   const time = (/** @type {string[]} */ period, /** @type {number} */ end) =>
     textInput(
       period[end],
@@ -101,11 +115,11 @@ function drawPeriods({ periods }, name) {
           time(period, 0),
           "–",
           time(period, 1),
-          button("×", `${name}: ${t("hours.remove_period")}`, () => periods.splice(n, 1)),
+          button(form, "×", `${name}: ${t("hours.remove_period")}`, () => periods.splice(n, 1)),
         ),
       ),
       periods.length < PERIODS_MAX &&
-        button("+", `${name}: ${t("hours.add_period")}`, () =>
+        button(form, "+", `${name}: ${t("hours.add_period")}`, () =>
           periods.push(periods.length > 0 ? ["", ""] : ["11:00", "22:00"]),
         ),
     ),
@@ -113,10 +127,11 @@ function drawPeriods({ periods }, name) {
 }
 
 /**
+ * @param {HoursForm} form
  * @param {Day} day
  * @param {Day[]} all
  */
-function drawException(day, all) {
+function drawException(form, day, all) {
   const setDate = (/** @type {{ target: HTMLInputElement }} */ { target }) => {
     target.setCustomValidity(
       all.some(other => other !== day && other.key === target.value) ? t("hours.date_twice") : "",
@@ -134,14 +149,15 @@ function drawException(day, all) {
         "span.period",
         {},
         h("input", { type: "date", required: true, value: day.key, "aria-label": t("counter.date"), oninput: setDate }),
-        button("×", t("hours.remove_date"), () => all.splice(all.indexOf(day), 1)),
+        button(form, "×", t("hours.remove_date"), () => all.splice(all.indexOf(day), 1)),
       ),
     ),
-    drawPeriods(day, day.key),
+    drawPeriods(form, day, day.key),
   );
 }
 
-export const drawHours = () =>
+/** @param {HoursForm} form */
+const drawHours = form =>
   form.draw(data => [
     tick(
       t("hours.always_open"),
@@ -167,16 +183,16 @@ export const drawHours = () =>
             data.weekly.map((day, n) => {
               // The first of January 2024 was a Monday.
               const name = WEEKDAY.format(Date.UTC(2024, 0, 1 + n));
-              return h("tr", {}, h("th", { scope: "row" }, name), drawPeriods(day, name));
+              return h("tr", {}, h("th", { scope: "row" }, name), drawPeriods(form, day, name));
             }),
-            data.exceptions.map(day => drawException(day, data.exceptions)),
+            data.exceptions.map(day => drawException(form, day, data.exceptions)),
           ),
         ),
       ),
       h(
         "p",
         {},
-        button(t("hours.add_date"), t("hours.add_date"), () => data.exceptions.push({ key: "", periods: [] })),
+        button(form, t("hours.add_date"), t("hours.add_date"), () => data.exceptions.push({ key: "", periods: [] })),
       ),
       h(
         "div.fields",

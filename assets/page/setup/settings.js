@@ -2,8 +2,9 @@
 
 import { h } from "../dom.js";
 import { amountsInput, field, numberInput, selectInput, textInput, tick, timeInput } from "../fields.js";
+import { Form } from "../form.js";
 import { t } from "../text.js";
-import { Form, send } from "./form.js";
+import { changed, send } from "./form.js";
 
 const PATH = "/v1/kitchen/settings";
 /** The API omits these settings while they have their defaults. */
@@ -57,6 +58,7 @@ const readSettings = async () => ({
 
 const form = new Form("settings.title", readSettings, async ({ changes }) =>
   send(PATH, "PUT", { ...(await send(PATH)), ...changes }),
+  changed,
 );
 
 export const drawSettings = () =>

@@ -5,11 +5,12 @@
 
 import { h } from "../dom.js";
 import { numberInput, textInput } from "../fields.js";
+import { Form } from "../form.js";
 import { nameIngredient } from "../menu.js";
 import { listeners, store } from "../store.js";
 import { t } from "../text.js";
 import { compareNames, matches, table } from "../words.js";
-import { Form, send } from "./form.js";
+import { changed, send } from "./form.js";
 
 /** Number of rows, and of counts in one request. The search finds the other rows. */
 const ROWS_MAX = 300;
@@ -66,7 +67,7 @@ const form = new Form("stock.title", readStock, async ({ items, counts }) => {
   const all = items.filter(isFilled).map(item => [item.id, convert(item, counts.get(item.id) ?? {})]);
   for (let start = 0; start < all.length; start += ROWS_MAX)
     await send("/v1/ingredients/counts", "POST", { counts: Object.fromEntries(all.slice(start, start + ROWS_MAX)) });
-});
+}, changed);
 
 export const drawStock = () =>
   form.draw(({ items, counts }) => {

@@ -7,10 +7,13 @@ import { line } from "../line.js";
 import { menu } from "../menu.js";
 import { t } from "../text.js";
 import { drawChecklist } from "./checklist.js";
-import { drawHours } from "./hours.js";
+import { changed, send } from "./form.js";
+import { createHours } from "./hours.js";
 import { drawSafeguards } from "./safeguards.js";
 import { drawSettings } from "./settings.js";
 import { drawStock } from "./stock.js";
+
+const drawHours = createHours(send, changed);
 
 /** @type {Record<string, () => unknown[]>} */
 const PARTS = {

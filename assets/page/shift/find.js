@@ -2,10 +2,10 @@
 
 /** @import { Order } from "../data.js" */
 
-import { describeFailure } from "../dialog.js";
 import { undoHandOut } from "../actions.js";
 import { data } from "../data.js";
 import { h } from "../dom.js";
+import { describeFailure } from "../failure.js";
 import { ask } from "../link.js";
 import { openModal } from "../modal.js";
 import { canUndo } from "../store.js";

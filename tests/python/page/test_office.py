@@ -261,3 +261,39 @@ def test_log_of_kitchen_reads_as_sentences(office):
     show(office, "kitchen/kitchen1")
     expect(office.locator("main")).to_contain_text(re.compile(r"Order \S+ arrived"))
     assert not re.search(r"attempt_|pizza_changed|epoch \d", office.inner_text("main"))
+
+
+def test_kitchen_is_run_from_afar(chain, office):
+    def read(path):
+        return chain.call("POST", "/v1/kitchens/kitchen1/requests", {"method": "GET", "path": path})["body"]
+
+    def tap(name):
+        button = office.locator("dialog").get_by_role("button", name=name).first
+        expect(button).not_to_have_attribute("aria-disabled", "true")
+        button.click()
+
+    show(office, "kitchen/kitchen1")
+    office.click("button[name=sold_out]")
+    tap("Mark as sold out")
+    expect(office.locator("#remote")).to_contain_text("Offer again")
+    assert len(read("/v1/menu")["marks"]) == 1
+    inspect(office, "office-sold-out", schemes=("light",))
+    tap("Offer again")
+    expect(office.locator("#remote")).not_to_contain_text("Offer again")
+    tap("Close")
+
+    office.click("button[name=report]")
+    expect(office.locator("#remote")).to_contain_text("Wasted pizzas")
+    tap("Close")
+
+    office.click("button[name=drain]")
+    tap("Confirm")
+    expect(office.locator("button[name=undrain]")).to_be_visible()
+    assert read("/v1/kitchen")["draining"]
+
+    office.click("button[name=hours]")
+    office.uncheck("#remote-hours [name=always]")
+    inspect(office, "office-hours", schemes=("light",))
+    tap("Save")
+    expect(office.locator("#remote-hours [role=status]")).to_have_text("Saved")
+    assert read("/v1/kitchen/hours")["hours"]["weekly"]["mon"] == ["11:00-22:00"]

@@ -70,7 +70,10 @@ async fn head_office_runs_a_kitchen_that_calls_it() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn head_office_runs_a_kitchen_that_it_polls() {
-    run_kitchen_from_head_office(Plan { polled: true, ..Plan::of(1) }).await;
+    let configure_node = |node: &mut toml::Table| {
+        node["backend"].as_table_mut().unwrap().insert("accept_configuration".to_owned(), true.into());
+    };
+    run_kitchen_from_head_office(Plan { polled: true, configure_node, ..Plan::of(1) }).await;
 }
 
 /// The kitchen needs no tokens, so only the list can refuse a request.

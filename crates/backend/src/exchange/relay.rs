@@ -46,7 +46,7 @@ impl Exchange {
         let (store, now) = (self.core.store(), self.core.now());
         let until = Instant::now() + Duration::from_millis(REQUEST_LIFE_MS + GRACE_MS);
         let mut signal = self.signals.subscribe_to_order(&id);
-        let entry = Some(entry).filter(|_| !call.is_read());
+        let entry = (!call.is_read()).then_some(entry);
         let expires_wall = now.wall + REQUEST_LIFE_MS;
         let new = NewRequest { id: id.clone(), kitchen: kitchen.clone(), sender, call, expires_wall };
         store.write(move |c| Box::pin(add_audited(c, new, entry, now.wall))).await?;

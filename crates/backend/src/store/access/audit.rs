@@ -38,7 +38,7 @@ impl AuditEntry {
         Self { actor: name.clone(), name, action: action.to_owned(), object, ..Self::default() }
     }
 
-    pub(crate) fn with_detail(self, detail: impl ToString) -> Self {
+    pub fn with_detail(self, detail: impl ToString) -> Self {
         Self { detail: detail.to_string(), ..self }
     }
 }
