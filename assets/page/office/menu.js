@@ -21,7 +21,11 @@ export async function load() {
   const { groups, items } = await read("/v1/overview?limit=20&sort=name");
   /** @type {RolloutView[]} */
   const rollouts = await readIfAllowed("/v1/rollouts");
-  return { groups, kitchens: items, hasUnreleased: rollouts.some(({ state }) => ["trial", "scheduled"].includes(state)) };
+  return {
+    groups,
+    kitchens: items,
+    hasUnreleased: rollouts.some(({ state }) => ["trial", "scheduled"].includes(state)),
+  };
 }
 
 /** @param {Awaited<ReturnType<typeof load>>} data */

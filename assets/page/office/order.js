@@ -69,7 +69,9 @@ export function showOrder(order, titles) {
   const settle = (/** @type {"collect" | "write_off"} */ way) => {
     const onclick = () => {
       modal.close();
-      confirmChange(`${nameOrder(order)}: ${t(`remote.${way}`)}`, t(`remote.${way}.note`), () => settleOrder(order, way));
+      confirmChange(`${nameOrder(order)}: ${t(`remote.${way}`)}`, t(`remote.${way}.note`), () =>
+        settleOrder(order, way),
+      );
     };
     return h("button", { name: way, onclick }, t(`remote.${way}`));
   };

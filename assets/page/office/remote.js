@@ -53,6 +53,7 @@ export const finishUpgrades = body => ask("/v1/kitchen-upgrades/finish", { metho
  * @param {() => Promise<unknown>} change
  */
 export function confirmChange(title, note, change) {
+  /** @type {ReturnType<typeof openModal>} */
   const modal = openDialog(
     title,
     async () => note,
@@ -131,7 +132,11 @@ function drawMenu(send, { items }, act) {
       { key: recipe },
       h("th", { scope: "row" }, title || recipe),
       h("td.bad", {}, sold_out ? t("remote.is_sold_out") : ""),
-      h("td", {}, isOwnMark && h("button", { "data-tap": action, onclick }, t(sold_out ? "remote.offer" : "remote.mark"))),
+      h(
+        "td",
+        {},
+        isOwnMark && h("button", { "data-tap": action, onclick }, t(sold_out ? "remote.offer" : "remote.mark")),
+      ),
     );
   };
   return h("table", {}, h("tbody", {}, dishes.map(drawDish)));

@@ -177,7 +177,11 @@ function drawDifferences(differences) {
     const show = (/** @type {unknown} */ it, /** @type {string} */ absent) =>
       it === null ? h("span.soft", {}, t(absent)) : format(it);
     const name = h("span", { title: difference.field }, [subject, value].filter(Boolean).join(": "));
-    return h("tr", {}, drawCells([name, show(difference.before, "rollout.own"), show(difference.after, "rollout.removed")]));
+    return h(
+      "tr",
+      {},
+      drawCells([name, show(difference.before, "rollout.own"), show(difference.after, "rollout.removed")]),
+    );
   });
   return h("div.scroll", { tabindex: 0 }, table(["column.field", "column.before", "column.after"], rows));
 }

@@ -57,11 +57,19 @@ async function readHours(send) {
  * @param {() => void} changed
  */
 export function createHours(send, changed) {
-  const form = new Form("office.hours", () => readHours(send), ({ isAlwaysOpen, weekly, exceptions, lastOrderMs }) =>
-    isAlwaysOpen
-      ? send(PATH, "DELETE", {})
-      : send(PATH, "PUT", { weekly: writeDays(weekly), exceptions: writeDays(exceptions), last_order_ms: lastOrderMs }),
-  changed);
+  const form = new Form(
+    "office.hours",
+    () => readHours(send),
+    ({ isAlwaysOpen, weekly, exceptions, lastOrderMs }) =>
+      isAlwaysOpen
+        ? send(PATH, "DELETE", {})
+        : send(PATH, "PUT", {
+            weekly: writeDays(weekly),
+            exceptions: writeDays(exceptions),
+            last_order_ms: lastOrderMs,
+          }),
+    changed,
+  );
   return () => drawHours(form);
 }
 

@@ -56,8 +56,10 @@ const readSettings = async () => ({
   changes: /** @type {Record<string, unknown>} */ ({}),
 });
 
-const form = new Form("settings.title", readSettings, async ({ changes }) =>
-  send(PATH, "PUT", { ...(await send(PATH)), ...changes }),
+const form = new Form(
+  "settings.title",
+  readSettings,
+  async ({ changes }) => send(PATH, "PUT", { ...(await send(PATH)), ...changes }),
   changed,
 );
 

@@ -16,7 +16,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 167] = [
+const COMMANDS: [&str; 168] = [
     "",
     "controller",
     "backend",
@@ -24,6 +24,7 @@ const COMMANDS: [&str; 167] = [
     "backend tokens",
     "backend revoke",
     "backend keep",
+    "backend shop",
     "backend register",
     "backend backup",
     "backend restore",
