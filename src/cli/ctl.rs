@@ -224,6 +224,12 @@ async fn dispatch(command: Command, out: Out<'_>) -> Result<(), Failure> {
     let is_local = command.api.is_empty() && env.is_none();
     let local = (is_local && command.relayed_to.is_none()).then(LocalNode::find).flatten();
     let office = (is_local && local.is_none()).then(LocalBackend::find).flatten();
+    if is_local && office.is_none() && command.relayed_to.is_some() {
+        return Err(Failure::Node(
+            "--kitchen needs the main backend, which is not on this machine: add --api".to_owned(),
+        ));
+    }
+    let is_backend = office.is_some() || command.relayed_to.is_some();
     let own_urls = local.as_ref().map(|local| &local.urls).or(office.as_ref().map(|office| &office.urls));
     let urls = urls(own_urls.unwrap_or(&command.api), env.as_deref());
     let ca = command.ca.or_else(|| std::env::var_os("BRIGADE_CA").map(PathBuf::from));
@@ -292,6 +298,7 @@ async fn dispatch(command: Command, out: Out<'_>) -> Result<(), Failure> {
     }
     match done {
         Err(Failure::Output(error)) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+        Err(Failure::Unreachable { tried }) if is_backend => Err(Failure::BackendUnreachable { tried }),
         done => done,
     }
 }

@@ -44,6 +44,8 @@ fn find_lists_more_matches_than_fit_on_one_page() {
         ctl(&api, &["orders", "cancel", &id, "--yes"]);
     }
     assert_eq!(ctl(&api, &["orders", "find", "2345678"]).stdout.matches("order-").count(), 60);
+    let limited = ctl(&api, &["orders", "find", "2345678", "--limit", "7"]);
+    assert!(limited.stdout.matches("order-").count() == 7 && limited.stderr.contains("raise --limit"));
 }
 
 #[test]

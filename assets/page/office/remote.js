@@ -167,7 +167,7 @@ export async function settleOrder({ id, kitchen }, action) {
   const read = (/** @type {string} */ own) => send(`/v1/orders/${encodeURIComponent(own)}`);
   // The kitchen's counter may have an order with the same ID.
   const found = await read(id);
-  const order = found.source === "local" ? await read(`${id}:via-backend`) : found;
+  const order = found.source === "local" ? await read(`${id}:via-hq`) : found;
   if (action === "collect") return send(`/v1/orders/${encodeURIComponent(order.id)}/collection`, "POST", {});
   const word = { actor: t("remote.actor"), reason: t("remote.not_collected") };
   for (const pizza of order.pizzas) await send(`/v1/pizzas/${pizza.id}/write-off`, "POST", word);

@@ -3,6 +3,11 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use brigade_types::Item;
+use brigade_types::dish::Price;
+
+use crate::fields::Extensible;
+
 /// An endpoint that is notified of order status changes.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -132,11 +137,17 @@ pub struct WebhookOrder {
     pub daily_number: Option<u32>,
     /// The items, without their notes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub items: Vec<brigade_types::Item>,
+    #[schema(value_type = Vec<Item>)]
+    pub items: Vec<Extensible<Item>>,
     /// Omitted unless every item has a price in the same currency.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub total: Option<brigade_types::dish::Price>,
-    /// For `order.changed`: the new total minus the previous one, in minor units. Omitted if either is unknown.
+    #[schema(value_type = Option<Price>)]
+    pub total: Option<Extensible<Price>>,
+    /// Takes the place of `total` if some items have no price: the sum of the others.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Price>)]
+    pub subtotal: Option<Extensible<Price>>,
+    /// For `order.changed`: the new total or subtotal minus the previous one, in minor units. Omitted if either is unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub difference: Option<i64>,
 }

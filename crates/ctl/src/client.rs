@@ -179,7 +179,12 @@ impl Client {
         let route = format!("/v1/kitchens/{}/requests", crate::orders::escape(kitchen.as_str()));
         let response: RelayedResponse = super::parse(&self.try_urls(Method::POST, &route, Some(call), None).await?)?;
         crate::output::zone::learn_zone(&response.time_zone);
-        if response.status < 300 { Ok(response.body) } else { Err(Failure::refused(response.body)) }
+        match response.status {
+            ..300 => Ok(response.body),
+            // The usual hint would suggest another token.
+            403 => Err(Failure::Node(crate::text(&response.body["detail"]))),
+            _ => Err(Failure::refused(response.body)),
+        }
     }
 
     async fn try_urls(

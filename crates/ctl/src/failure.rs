@@ -43,6 +43,11 @@ pub enum Failure {
         /// One line for each URL that was tried.
         tried: String,
     },
+    /// Like `Unreachable`, for a command that is known to go to the main backend.
+    #[error(
+        "the main backend did not respond:\n{tried}\nThe kitchens keep cooking without it, but get no online orders."
+    )]
+    BackendUnreachable { tried: String },
     /// The server at this URL is not a Brigade replica.
     #[error("{url} is not a replica's API (it returned {status}): check the URL")]
     Foreign { url: String, status: u16 },
@@ -144,7 +149,7 @@ impl Failure {
     pub fn exit_code(&self) -> u8 {
         match self {
             Self::NoReason | Self::Unconfirmed { .. } => 2,
-            Self::Unreachable { .. } => 3,
+            Self::Unreachable { .. } | Self::BackendUnreachable { .. } => 3,
             Self::Refused(_)
             | Self::Unknown { .. }
             | Self::Declined
@@ -191,9 +196,9 @@ fn hint(word: &str) -> Option<&'static str> {
         "events-gone" => Some("omit --after to start with the oldest stored event"),
         "kitchen-unreachable" => Some("brigade ctl status, without --kitchen, shows the last contact"),
         "outcome-unknown" | "time-limit" => Some("before you try again, check brigade ctl audit for the request"),
-        "unknown-route" | "method-not-allowed" => {
-            Some("check whether --api should name a kitchen or the backend, and that this server is not older than ctl")
-        }
+        "unknown-route" | "method-not-allowed" => Some(
+            "check whether --api should name a kitchen or the backend, and that this server is not older than ctl. At the backend, --kitchen ID before the command reaches a kitchen",
+        ),
         "foreign-origin" => Some("use an IP address in --api"),
         "too-many-requests" | "too-many-streams" => Some("wait a few seconds, and try again"),
         "storage" | "storage-low" => Some("check the disk of each replica; see docs/operate/runbook.md"),

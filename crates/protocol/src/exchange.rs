@@ -41,7 +41,7 @@ const EXCHANGE_REVISION: u8 = 1;
 pub const EXCHANGE_ITEMS_MAX: usize = 500;
 
 /// A kitchen adds this to the ID of a backend's order if a local order has that ID. The exchange never shows it.
-pub const TWIN_SUFFIX: &str = ":via-backend";
+pub const TWIN_SUFFIX: &str = ":via-hq";
 
 /// Request from a kitchen to the backend.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]

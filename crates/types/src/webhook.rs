@@ -63,11 +63,13 @@ pub struct Content {
     pub daily_number: Option<u32>,
     /// The items, without their notes.
     pub items: Vec<Item>,
-    pub total: Option<Price>,
+    /// The sum of the items that have a price.
+    pub sum: Option<Price>,
+    pub lacks_prices: bool,
     /// True if the notice is about a change of the order's content, and not of its status.
     pub is_change: bool,
-    /// The total before that change.
-    pub total_before: Option<Price>,
+    /// The sum before that change.
+    pub sum_before: Option<Price>,
 }
 
 /// The delivery of one notice to one webhook.

@@ -115,8 +115,13 @@ async fn node_without_majority_gives_backup_only_on_request() {
         command.args(more).arg("--out").arg(&file).arg("--token-file").arg(kitchen.site.admin_token());
         run(command)
     };
-    let refused = back_up(&[]);
-    assert!(refused.stderr.contains("add --stale") && !file.exists(), "{}", refused.stderr);
+    // Until its lease ends, a leader knows that its data is current.
+    let is_refused = async || {
+        drop(std::fs::remove_file(&file));
+        back_up(&[]).stderr.contains("add --stale")
+    };
+    retry("the backup is refused", is_refused).await;
+    assert!(!file.exists());
     let taken = back_up(&["--stale"]);
     assert!(taken.stderr.contains("may be out of date") && file.exists(), "{}", taken.stderr);
 }

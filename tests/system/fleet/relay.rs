@@ -48,12 +48,13 @@ async fn run_kitchen_from_head_office(plan: Plan) {
     }
     let collected = ctl(&fleet, "--kitchen kitchen1 --json orders collect o1").stdout;
     assert!(collected.contains("COLLECTED") && !collected.contains("Lovelace"), "{collected}");
-    assert_prints(&fleet, "--kitchen kitchen1 menu sold-out margherita", "margherita");
+    assert_prints(&fleet, "--kitchen kitchen1 menu sold-out recipe margherita", "margherita");
     assert_eq!(kitchen.try_send(Method::PUT, "/v1/orders/o2", &json!({ "items": ["margherita"] })).await.0, 409);
     assert_prints(&fleet, "--kitchen kitchen1 status", "in charge");
     assert_prints(&fleet, "--kitchen kitchen1 report", "period");
     assert!(kitchen.get("/v1/audit").await.to_string().contains("at head office: ann"));
-    assert!(backend.get("/v1/audit").await.to_string().contains("POST /v1/menu/sold-out"));
+    let audit = backend.get("/v1/audit").await.to_string();
+    assert!(audit.contains("POST /v1/menu/sold-out") && audit.contains("forbidden"), "{audit}");
 
     assert_prints(&fleet, "status", "kitchen1");
     assert_prints(&fleet, "upgrade", "Finished.");

@@ -5,6 +5,7 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use brigade_types::Item;
+use brigade_types::dish::Price;
 use brigade_types::handover::Destination;
 
 use super::place::Place;
@@ -62,7 +63,12 @@ pub struct OrderView {
     pub items: Vec<Extensible<Item>>,
     /// Total at the kitchen's prices when the items were ordered. Omitted unless every item has a price in the same currency.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub total: Option<brigade_types::dish::Price>,
+    #[schema(value_type = Option<Price>)]
+    pub total: Option<Extensible<Price>>,
+    /// Takes the place of `total` if some items have no price: the sum of the others.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Price>)]
+    pub subtotal: Option<Extensible<Price>>,
     /// The guest's note for the whole order. It is untrusted text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,

@@ -57,6 +57,9 @@ pub struct HoursView {
     /// Accepted orders for later that are due while the kitchen is closed. They are still made, unless you move or cancel them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub orders_outside: Vec<String>,
+    /// The main backend's orders that this change has handed back. They fail unless another kitchen can take them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub orders_returned: Vec<String>,
 }
 
 impl HoursView {
@@ -72,6 +75,7 @@ impl HoursView {
             closes_at: closes_wall.map(rfc3339),
             last_order_at: closes_wall.zip(hours).map(|(wall, h)| rfc3339(wall.saturating_sub(h.last_order_ms))),
             orders_outside: Vec::new(),
+            orders_returned: Vec::new(),
         }
     }
 }

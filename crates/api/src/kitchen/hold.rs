@@ -41,7 +41,7 @@ pub struct ZoneBody {
     #[schema(max_items = 8)]
     pub overrides: Vec<String>,
     /// For a hold: its expected length, in milliseconds. It does not end by itself. Online orders that would be late move to other
-    /// kitchens. Default: five minutes.
+    /// kitchens. Default: five minutes. More than a day counts as a day.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub back_in_ms: Option<u64>,
 }

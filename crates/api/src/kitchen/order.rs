@@ -5,7 +5,7 @@ use utoipa::ToSchema;
 
 use brigade_types::Item;
 use brigade_types::allergens::{AllergenDetails, Statement};
-use brigade_types::dish::Allergens;
+use brigade_types::dish::{Allergens, Price};
 use brigade_types::handover::Destination;
 
 use super::pizza::PizzaView;
@@ -50,6 +50,10 @@ pub struct OrderView {
     /// Items: one for each pizza, followed by one for each side.
     #[schema(value_type = Vec<Item>)]
     pub items: Vec<Extensible<Item>>,
+    /// Total at the menu's prices when the items were ordered. Omitted unless every item has a price in the same currency.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Price>)]
+    pub total: Option<Extensible<Price>>,
     /// The names and allergens of the items, in the same order.
     #[serde(default)]
     #[schema(required = true)]

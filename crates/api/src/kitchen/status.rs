@@ -49,6 +49,9 @@ pub struct KitchenView {
     pub devices_silent: bool,
     /// Zones that are on hold. An empty name means the whole kitchen.
     pub held_zones: Vec<String>,
+    /// The time at which staff expect the hold to end. Omitted unless they have said so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub back_at: Option<String>,
     /// The robots on hold that have not confirmed that they stand still. Omitted if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]

@@ -20,12 +20,14 @@ pub(crate) use brigade_api::backend::operation::{EscalationView, LogLineView};
 
 pub(crate) fn describe_order(row: &OrderRow, backend: &Backend) -> OrderView {
     let (promised, wall, forecast) = (row.due_wall(), backend.core.now().wall, backend.routing.forecast(row));
+    let total = backend.routing.price_order(row);
     OrderView {
         id: row.id.to_string(),
         status: Known(row.standing.state),
         classic_status: row.standing.state.classic().to_owned(),
         kitchen: row.find_kitchen().map(ToString::to_string),
-        total: backend.routing.price_order(row),
+        subtotal: total.is_none().then(|| row.sum_priced_items()).flatten().map(Known),
+        total: total.map(Known),
         kitchen_name: row.find_kitchen().and_then(|kitchen| name_kitchen(kitchen, backend)),
         requested_kitchen: row.body.kitchen.as_ref().map(ToString::to_string),
         failure: row.failure.map(Known),

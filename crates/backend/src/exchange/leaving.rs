@@ -11,8 +11,12 @@ use crate::store::Error;
 
 impl Exchange {
     /// Says which revoked orders their clients have cancelled, so that the kitchen's report counts them as that.
-    pub(super) async fn explain_revocations(&self, answer: &mut ExchangeAnswer) -> Result<(), Error> {
-        for held in &answer.revoked {
+    pub(super) async fn explain_revocations(
+        &self,
+        request: &ExchangeRequest,
+        answer: &mut ExchangeAnswer,
+    ) -> Result<(), Error> {
+        for held in answer.revoked.iter().filter(|held| request.held.contains(held)) {
             let row = self.core.store().order(&held.order).await?;
             let row =
                 row.filter(|row| row.standing.state == State::Cancelled && row.standing.assignment == held.assignment);

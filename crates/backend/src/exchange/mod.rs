@@ -135,7 +135,7 @@ impl Exchange {
             Box::pin(self.bind_requests(&mut answer, self.core.now().ms.saturating_sub(began_ms))).await?;
         }
         if !answer.revoked.is_empty() {
-            Box::pin(self.explain_revocations(&mut answer)).await?;
+            Box::pin(self.explain_revocations(request, &mut answer)).await?;
         }
         if self.is_stopped(kitchen, request) {
             answer.staying = Box::pin(self.list_staying(kitchen)).await?;

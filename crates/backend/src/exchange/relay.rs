@@ -35,18 +35,17 @@ pub(crate) enum RelayError {
 }
 
 impl Exchange {
-    /// `entry` is recorded unless the request is a read.
+    /// `entry` is recorded together with the request.
     pub(crate) async fn relay(
         &self,
         kitchen: &Id,
         (sender, call): (RelaySender, KitchenCall),
-        entry: AuditEntry,
+        entry: Option<AuditEntry>,
     ) -> Result<RelayedResponse, RelayError> {
         let id: Id = format!("{:032x}", rand::random::<u128>()).parse().expect("hexadecimal digits form a valid ID");
         let (store, now) = (self.core.store(), self.core.now());
         let until = Instant::now() + Duration::from_millis(REQUEST_LIFE_MS + GRACE_MS);
         let mut signal = self.signals.subscribe_to_order(&id);
-        let entry = (!call.is_read()).then_some(entry);
         let expires_wall = now.wall + REQUEST_LIFE_MS;
         let new = NewRequest { id: id.clone(), kitchen: kitchen.clone(), sender, call, expires_wall };
         store.write(move |c| Box::pin(add_audited(c, new, entry, now.wall))).await?;

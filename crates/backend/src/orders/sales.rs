@@ -40,6 +40,11 @@ impl OrderRow {
     pub(crate) fn sum_kept_prices(&self) -> Option<Price> {
         sum_prices(&self.body.items, &self.amendment.prices)
     }
+
+    /// Leaves out the items without a price, as a kitchen's report does.
+    pub(crate) fn sum_priced_items(&self) -> Option<Price> {
+        Price::sum(self.body.items.iter().filter_map(|item| find_price(item, &self.amendment.prices)).map(Some))
+    }
 }
 
 impl Amendment {

@@ -2,7 +2,8 @@
 //! kitchen all pass it. The functions are pure. `capacity` then checks the stock and the bookings against the database.
 
 use brigade_protocol::allergens::Allergy;
-use brigade_protocol::{Id, Millis};
+use brigade_protocol::dish::Price;
+use brigade_protocol::{Id, Item, Millis};
 use brigade_types::booking::needs_working_kitchen;
 
 use super::explain::Exclusion;
@@ -103,6 +104,9 @@ pub(super) fn check_kitchen<'a>(
     if kitchen.is_outdated() {
         return Err(Exclusion::Outdated);
     }
+    if demand.row.is_some_and(|row| has_other_currency(row, kitchen)) {
+        return Err(Exclusion::OutOfReach);
+    }
     check_hours(demand, kitchen, setting.wall)?;
     super::offers::check_offers(&demand.to_wanted(setting), kitchen)?;
     if demand.returns.excludes(kitchen.id()) {
@@ -122,6 +126,15 @@ pub(super) fn check_kitchen<'a>(
         recent_pizzas: kitchen.recent,
         travel_ms,
     })
+}
+
+/// An order must not move to a kitchen that would price an added item in another currency than its own.
+fn has_other_currency(row: &OrderRow, kitchen: &Listing<'_>) -> bool {
+    let differs = |(item, sold): &(Item, Price)| {
+        let offered = kitchen.report.menu.get(&Id::from(&item.recipe)).and_then(|offer| offer.price.as_ref());
+        offered.is_some_and(|offered| offered.currency != sold.currency)
+    };
+    row.returned_by.as_ref() != Some(kitchen.id()) && row.amendment.prices.iter().any(differs)
 }
 
 /// Returns the distance to the guest in metres, if the kitchen delivers there.

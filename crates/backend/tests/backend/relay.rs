@@ -54,6 +54,26 @@ both! {
         }
     }
 
+    async fn order_does_not_move_to_another_currency(site: Site) {
+        let report_price = async |line: &Line, state: &str, currency: &str| {
+            let mut request = line.kitchen.request();
+            let report = request.report.as_mut().unwrap();
+            report.state = state.to_owned();
+            let offer = json!({ "title": "Margherita", "price": { "amount": 900, "currency": currency } });
+            report.menu = serde_json::from_value(json!({ "margherita": offer })).unwrap();
+            line.send(&request, 0).await
+        };
+        let mut line = site.first.register("k1").await;
+        report_price(&line, "NORMAL", "EUR").await;
+        site.first.place("o1").await;
+        line.turn(0).await;
+        let other = site.first.register("k2").await;
+        for (currency, staying) in [("CZK", 1), ("EUR", 0)] {
+            report_price(&other, "NORMAL", currency).await;
+            assert_eq!(report_price(&line, "OUT_OF_ORDER", "EUR").await.staying.len(), staying, "{currency}");
+        }
+    }
+
     async fn stopped_kitchen_keeps_only_orders_that_no_other_could_take(site: Site) {
         let mut line = site.first.register("k1").await;
         site.first.place("free").await;

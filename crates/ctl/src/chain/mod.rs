@@ -43,8 +43,9 @@ impl Member {
     /// The headline has the newest problems, and the list the lasting ones.
     fn describe_problems(&self) -> String {
         let KitchenSummary { level, messages, open_escalations, configuration_rejected, .. } = &self.summary;
-        let headline = messages.iter().filter(|_| text(level) != "ok");
-        let sentences = headline.chain(self.list_problems().map(|problem| &problem.summary));
+        let sentences = messages.iter().chain(self.list_problems().map(|problem| &problem.summary));
+        // A problem stays in the list for a while after its end.
+        let sentences = sentences.filter(|_| text(level) != "ok");
         let mut causes = Vec::from_iter(self.describe_silence());
         for sentence in sentences.filter(|_| self.health.reachable).map(|sentence| text(&sentence.text)) {
             if !causes.contains(&sentence) {

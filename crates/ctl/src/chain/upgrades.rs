@@ -55,7 +55,9 @@ impl Member {
     }
 
     fn describe_steps(&self) -> String {
-        let Some(rules) = self.summary.rules.map(Rules) else { return self.describe_upgrade() };
+        let Some(rules) = self.summary.rules.filter(|_| self.health.reachable).map(Rules) else {
+            return self.describe_upgrade();
+        };
         match count_steps(self.list_releases(), rules) {
             _ if rules < Rules::OLDEST => {
                 "It must stop for this upgrade: see docs/operate/upgrades.md#skip-a-release.".to_owned()

@@ -75,7 +75,8 @@ pub(crate) fn describe_zones(kitchen: &KitchenView) -> String {
     };
     let stopping =
         (!kitchen.stopping.is_empty()).then(|| format!("Stopping: {} may still be moving", text(&kitchen.stopping)));
-    join(kitchen.held_zones.iter().map(describe_zone).chain(stopping))
+    let back = kitchen.back_at.as_ref().map(|at| format!("back at {}", time(at)));
+    join(kitchen.held_zones.iter().map(describe_zone).chain(back).chain(stopping))
 }
 
 /// Joins strings with commas, or returns `-` if there are none.

@@ -107,6 +107,8 @@ fn describe(view: &HoursView) -> String {
     );
     let outside = format!("{}: move or cancel them", text(view.orders_outside.join(", ")));
     lines.extend((!view.orders_outside.is_empty()).then_some(("due while closed", outside)));
+    let returned = format!("{}: they fail unless another kitchen can take them", text(&view.orders_returned));
+    lines.extend((!view.orders_returned.is_empty()).then_some(("handed back", returned)));
     pairs(&lines)
 }
 

@@ -53,7 +53,7 @@ pub enum Orders {
         #[arg(required = true)]
         words: Vec<String>,
         /// Maximum number of orders to show.
-        #[arg(long, default_value_t = LIMIT)]
+        #[arg(long, default_value_t = 200)]
         limit: u32,
     },
     /// Erase the guest's name, phone number, notes and allergy from a closed order.

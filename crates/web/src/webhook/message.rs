@@ -5,6 +5,7 @@ use hmac::{Hmac, KeyInit, Mac};
 use serde_json::json;
 use sha2::Sha256;
 
+use brigade_api::fields::Extensible::Known;
 use brigade_api::rfc3339;
 use brigade_api::webhook::{WebhookMessage, WebhookOrder};
 use brigade_types::webhook::{Content, Delivery, Notice, Secret};
@@ -13,9 +14,9 @@ use super::services::{Service, escape_entities};
 
 pub(crate) fn build_message(delivery: &Delivery) -> WebhookMessage {
     let Notice { order, status, wall, reason, kitchen, display_number, reference, content } = delivery.notice.clone();
-    let Content { daily_number, items, total, is_change, total_before } = *content.unwrap_or_default();
-    let totals = total.as_ref().zip(total_before).filter(|(new, old)| new.currency == old.currency);
-    let difference = totals.map(|(new, old)| i64::from(new.amount) - i64::from(old.amount));
+    let Content { daily_number, items, sum, lacks_prices, is_change, sum_before } = *content.unwrap_or_default();
+    let sums = sum.as_ref().zip(sum_before).filter(|(new, old)| new.currency == old.currency);
+    let difference = sums.map(|(new, old)| i64::from(new.amount) - i64::from(old.amount));
     let r#type = match () {
         () if delivery.notice.is_alert() => status.clone(),
         () if is_change => "order.changed".to_owned(),
@@ -30,8 +31,9 @@ pub(crate) fn build_message(delivery: &Delivery) -> WebhookMessage {
         display_number,
         reference,
         daily_number,
-        items,
-        total,
+        items: items.into_iter().map(Known).collect(),
+        total: sum.clone().filter(|_| !lacks_prices).map(Known),
+        subtotal: sum.filter(|_| lacks_prices).map(Known),
         difference,
     };
     WebhookMessage { r#type, timestamp: rfc3339(wall), data }

@@ -10,6 +10,7 @@ use crate::Backend;
 use crate::api::extract::{Id, Json, Operator};
 use crate::api::problems::{Kind, Problem};
 use crate::exchange::relay::RelayError;
+use crate::input::make_printable;
 use crate::orders::routing::KitchenState;
 use crate::store::AuditEntry;
 
@@ -55,11 +56,30 @@ pub(crate) async fn relay(
     let reason = std::mem::take(&mut entry.reason);
     let sender =
         RelaySender { name: entry.name.clone(), role: operator.holder.role.as_str().to_owned(), actor, reason };
-    let entry = entry.with_detail(format!("{} {}", call.method, call.path));
-    match backend.exchange.relay(&id, (sender, call), entry).await {
-        Ok(response) => Ok(JsonBody(response)),
-        Err(error @ RelayError::Expired(_)) => Err(Problem::new(Kind::KitchenUnreachable, error)),
-        Err(error @ RelayError::Unanswered(_)) => Err(Problem::new(Kind::OutcomeUnknown, error)),
-        Err(RelayError::Store(error)) => Err(error.into()),
+    let (is_change, target) = (!call.is_read(), format!("{} {}", call.method, call.path));
+    let sending = is_change.then(|| entry.clone().with_detail(format!("sending {target}")));
+    let result = backend.exchange.relay(&id, (sender, call), sending).await.map_err(|error| match error {
+        RelayError::Expired(_) => Problem::new(Kind::KitchenUnreachable, error),
+        RelayError::Unanswered(_) => Problem::new(Kind::OutcomeUnknown, error),
+        RelayError::Store(error) => error.into(),
+    });
+    if is_change
+        && let Err(error) =
+            backend.store().record(AuditEntry { refusal: name_refusal(&result), ..entry.with_detail(target) }).await
+    {
+        tracing::warn!(%error, "Failed to record the result of a request to kitchen {id}: {error}");
+    }
+    result.map(JsonBody)
+}
+
+/// Returns the last part of the problem's type, or an empty text if the kitchen has carried the request out.
+fn name_refusal(result: &Result<RelayedResponse, Problem>) -> String {
+    match result {
+        Ok(response) if response.status < 300 => String::new(),
+        Ok(response) => {
+            let word = response.body["type"].as_str().and_then(|kind| kind.rsplit(':').next());
+            make_printable(word.filter(|word| !word.is_empty()).unwrap_or("refused"), 64)
+        }
+        Err(problem) => problem.kind().spec().1.to_owned(),
     }
 }

@@ -96,9 +96,10 @@ impl Revision<'_> {
         let content = Content {
             daily_number: row.find_daily_number().filter(|_| stays),
             items: row.body.items.iter().map(|item| Item { note: String::new(), ..item.clone() }).collect(),
-            total: row.sum_kept_prices(),
+            sum: row.sum_priced_items(),
+            lacks_prices: row.sum_kept_prices().is_none(),
             is_change: edited.is_some(),
-            total_before: edited.and_then(OrderRow::sum_kept_prices),
+            sum_before: edited.and_then(OrderRow::sum_priced_items),
         };
         to_json(&Notice {
             order: row.id.to_string(),

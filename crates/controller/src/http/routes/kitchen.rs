@@ -4,6 +4,7 @@ use axum::extract::State;
 
 use brigade_api::fields::Extensible::Known;
 use brigade_api::kitchen::hold::ZoneBody;
+use brigade_kitchen::hours::DAY_MS;
 use brigade_kitchen::{Command, Kitchen, Millis, Role};
 
 use super::devices::overrides::{OverrideBody, build_override_context};
@@ -164,7 +165,7 @@ async fn set_held(
     api.write(asked.clone(), Command::HoldZone { zone, held, actor }).await?;
     let can_announce = held && api.node().with_kitchen(|kitchen| kitchen.rules().keeps_orders_in_pause());
     if let Some(duration_ms) = back_in_ms.filter(|_| can_announce) {
-        api.write(asked, Command::AnnouncePause { duration_ms }).await?;
+        api.write(asked, Command::AnnouncePause { duration_ms: duration_ms.min(DAY_MS) }).await?;
     }
     Ok(local_kitchen_view(api))
 }

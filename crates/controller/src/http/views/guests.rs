@@ -6,7 +6,6 @@ use brigade_api::kitchen::pizza::PizzaView;
 use brigade_api::kitchen::report::KitchenReport;
 
 use super::Items;
-use super::priced::PricedOrder;
 use crate::http::access::Caller;
 use crate::http::answer::Answer;
 
@@ -79,11 +78,5 @@ impl HasGuests for Items<OrderView> {
 impl HasGuests for OrderPage {
     fn hide_guests(&mut self) {
         self.items.hide_guests();
-    }
-}
-
-impl HasGuests for PricedOrder {
-    fn hide_guests(&mut self) {
-        self.order.hide_guests();
     }
 }

@@ -87,6 +87,7 @@ impl Backlog {
 pub fn describe_kitchen(info: &ClusterInfo, site: &SiteConfig, kitchen: &Kitchen, now: Millis) -> KitchenView {
     let (meta, status) = (kitchen.meta(), kitchen.status());
     let up_of = |c: Capacity| UpOf { up: c.up, of: c.of };
+    let back_at = meta.backend.pause_ends_at.filter(|_| !meta.held_zones.is_empty());
     let zones = meta.held_zones.iter().cloned().map(HoldTarget::Zone);
     let mut pizzas = BTreeMap::new();
     for pizza in kitchen.pizzas().filter(|pizza| !pizza.is_scheduled) {
@@ -110,6 +111,7 @@ pub fn describe_kitchen(info: &ClusterInfo, site: &SiteConfig, kitchen: &Kitchen
         },
         draining: meta.draining,
         held_zones: meta.held_zones.iter().cloned().collect(),
+        back_at: back_at.map(|at| super::time::wall_of(at, kitchen.now(), kitchen.wall())),
         stopping: kitchen.list_stopping_robots().map(ToString::to_string).collect(),
         holds: zones.flat_map(|zone| list_holds(kitchen, &zone)).collect(),
         in_charge: kitchen.in_charge().map(|c| InChargeView {

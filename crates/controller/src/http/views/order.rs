@@ -25,7 +25,7 @@ pub(crate) fn describe_open_order(order: &Order, kitchen: &Kitchen, now: Millis)
     add_lines(view, order, pizzas, kitchen, now)
 }
 
-/// Adds the names of the items, the conflicts with the allergy and the doubts, for which the kitchen's recipes are needed.
+/// Adds the names of the items, the total, the conflicts with the allergy and the doubts, for which the kitchen's recipes are needed.
 pub(in crate::http) fn add_lines<'a>(
     mut view: OrderView,
     order: &Order,
@@ -35,6 +35,7 @@ pub(in crate::http) fn add_lines<'a>(
 ) -> OrderView {
     view.doubts =
         kitchen.list_doubts(order, pizzas.clone(), now).iter().map(|doubt| doubt.as_str().to_owned()).collect();
+    view.total = kitchen.price_order(order).map(Known);
     view.unread_notes = kitchen.list_unread_notes(order).into_iter().cloned().collect();
     let judged = kitchen.judge_items(order, pizzas);
     let conflicts = judged.iter().flat_map(|own| &own.conflicts).cloned().collect();
@@ -89,6 +90,7 @@ fn describe_order(order: &Order, pizzas: Vec<PizzaView>) -> OrderView {
         priority: order.priority,
         daily_number: Some(order.daily_number).filter(|number| *number > 0),
         items: order.list_items().into_iter().map(Known).collect(),
+        total: None,
         lines: Vec::new(),
         allergy: None,
         doubts: Vec::new(),

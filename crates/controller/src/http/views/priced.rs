@@ -1,22 +1,11 @@
-//! An order or a quote with its total price.
+//! A quote with its total price.
 
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use brigade_kitchen::dish::Price;
 
-use super::order::OrderView;
 use super::quote::QuoteView;
-
-/// An order with its total.
-#[derive(Serialize, ToSchema)]
-pub(in crate::http) struct PricedOrder {
-    #[serde(flatten)]
-    pub order: OrderView,
-    /// Total at the menu's prices when the items were ordered. Omitted unless every item has a price in the same currency.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub total: Option<Price>,
-}
 
 /// A quote with its total.
 #[derive(Serialize, ToSchema)]

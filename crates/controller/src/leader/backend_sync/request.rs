@@ -106,12 +106,13 @@ fn series(kitchen: &Kitchen) -> Id {
 }
 
 /// Returns the ID under which the backend knows an order.
-pub(super) fn id(order: &OrderId) -> Id {
+pub(crate) fn id(order: &OrderId) -> Id {
     let own = order.as_str();
     own.strip_suffix(TWIN_SUFFIX)
         .filter(|id| !id.is_empty())
         .unwrap_or(own)
-        .parse::<Id>()
+        .to_owned()
+        .try_into()
         .expect("every order ID is a valid ID")
 }
 

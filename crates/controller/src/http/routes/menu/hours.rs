@@ -4,7 +4,7 @@ use axum::extract::State;
 
 use brigade_api::hours::{HoursBody, HoursView};
 use brigade_host::clock::wall_ms;
-use brigade_kitchen::{Command, Kitchen};
+use brigade_kitchen::{Command, Kitchen, OrderId};
 
 use crate::http::access::Caller;
 use crate::http::answer::Answer;
@@ -53,8 +53,18 @@ pub(crate) async fn put(
     Json(body): Json<HoursBody>,
 ) -> Result<Answer<HoursView>, Problem> {
     let hours = body.to_hours(api.read_stored().site.tabulate_zone(wall_ms()))?;
+    let mut unstarted: Vec<OrderId> = api.node().with_kitchen(|kitchen| {
+        kitchen
+            .orders()
+            .filter(|order| order.is_scheduled && order.is_returnable())
+            .map(|order| order.id.clone())
+            .collect()
+    });
     api.write(requester.context_from_headers()?, Command::PutHours { hours: Some(hours) }).await?;
-    Ok(api.read_now(|kitchen, _| describe(kitchen)))
+    Ok(api.read_now(|kitchen, _| {
+        unstarted.retain(|id| kitchen.order(id).is_none());
+        HoursView { orders_returned: unstarted.iter().map(ToString::to_string).collect(), ..describe(kitchen) }
+    }))
 }
 
 /// `DELETE /v1/kitchen/hours`: removes the opening hours, so that the kitchen is always open.

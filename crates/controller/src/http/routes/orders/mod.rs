@@ -25,6 +25,7 @@ use brigade_kitchen::{
     ArchivedOrder, AuditContext, Command, Item, Kitchen, Millis, NewOrder, Order, OrderId, Refusal, Reply, Ticket,
 };
 use brigade_protocol::Id as IdText;
+use brigade_protocol::exchange::TWIN_SUFFIX;
 
 use super::menu::allergies::sign_consent;
 use crate::forecasts::Forecast;
@@ -35,7 +36,6 @@ use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
 use crate::http::views::order::{OrderView, add_lines, describe_archived_order, describe_with_forecast};
-use crate::http::views::priced::PricedOrder;
 
 pub(crate) use brigade_api::kitchen::placing::NewOrderBody;
 
@@ -109,13 +109,13 @@ pub(in crate::http) fn check_items(items: &[Item], note: &str) -> Result<(), Pro
     responses(
         (
             status = 201,
-            body = PricedOrder,
+            body = OrderView,
             description = "The order was accepted.",
             headers(("location" = String, description = "URL of the order, relative to the request.")),
         ),
         (
             status = 200,
-            body = PricedOrder,
+            body = OrderView,
             description = "The order already exists.",
             headers(("location" = String, description = "URL of the order, relative to the request.")),
         ),
@@ -136,6 +136,12 @@ pub(crate) async fn place(
 ) -> Result<Response, Problem> {
     api.refuse_if_disk_nearly_full(&id)?;
     check_new_order(&body)?;
+    if id.as_str().ends_with(TWIN_SUFFIX) {
+        return Err(Problem::new(
+            Kind::BadId,
+            format!("only the backend's orders end in {TWIN_SUFFIX}: choose another ID"),
+        ));
+    }
     let asked = requester.context_from_headers()?;
     let new = build_new_order(body, id.clone(), &asked);
     let created = match api.write(asked, Command::PlaceOrder(new)).await? {
@@ -143,10 +149,9 @@ pub(crate) async fn place(
         Reply::Done | Reply::Unchanged | Reply::InCharge { .. } | Reply::Refused(_) => false,
     };
     let open = |order: &Order, kitchen: &Kitchen, now| {
-        let view = describe_with_forecast(order, kitchen, now, api.0.forecasts.get(order, kitchen, now));
-        PricedOrder { order: view, total: kitchen.price_order(order) }
+        describe_with_forecast(order, kitchen, now, api.0.forecasts.get(order, kitchen, now))
     };
-    let mut answer = api.find_order_on_replica(&id, open, |closed| api.price_closed(closed)).await?;
+    let mut answer = api.find_order_on_replica(&id, open, |closed| api.describe_closed(closed)).await?;
     answer.status = if created { StatusCode::CREATED } else { StatusCode::OK };
     let mut response = answer.into_response();
     if let Some(location) = brigade_web::locate_order(&method, id.as_str()) {
@@ -174,13 +179,13 @@ pub(crate) async fn place(
     responses(
         (
             status = 201,
-            body = PricedOrder,
+            body = OrderView,
             description = "The order was accepted.",
             headers(("location" = String, description = "URL of the order, relative to the request.")),
         ),
         (
             status = 200,
-            body = PricedOrder,
+            body = OrderView,
             description = "The order already exists.",
             headers(("location" = String, description = "URL of the order, relative to the request.")),
         ),
@@ -209,7 +214,7 @@ pub(crate) async fn create(
     operation_id = "show_order",
     tag = "orders",
     params(("id" = IdText, Path, description = "Order ID, chosen by the client."), Plain),
-    responses((status = 200, body = PricedOrder)),
+    responses((status = 200, body = OrderView)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::Storage]))),
 )]
 pub(crate) async fn show(
@@ -217,12 +222,11 @@ pub(crate) async fn show(
     caller: Caller,
     Id(id): Id<OrderId>,
     Query(query): Query<Plain>,
-) -> Result<Answer<PricedOrder>, Problem> {
+) -> Result<Answer<OrderView>, Problem> {
     let open = |order: &Order, kitchen: &Kitchen, now| {
-        let view = describe_with_forecast(order, kitchen, now, Forecast::compute(order, kitchen));
-        PricedOrder { order: view, total: kitchen.price_order(order) }
+        describe_with_forecast(order, kitchen, now, Forecast::compute(order, kitchen))
     };
-    Ok(api.find(&caller, query.consistency, &id, open, |closed| api.price_closed(closed)).await?.show_to(&caller))
+    Ok(api.find(&caller, query.consistency, &id, open, |closed| api.describe_closed(closed)).await?.show_to(&caller))
 }
 
 /// `DELETE /v1/orders/{id}`: cancels an order.
@@ -322,12 +326,6 @@ impl Api {
         let detail = "free up space on the leader's disk. The kitchen finishes accepted orders, but refuses new ones while the disk is nearly full";
         let problem = Problem::new(Kind::StorageLow, detail).retry_after(30);
         Err(problem.with("free_bytes", space.free_bytes).with("free_min_bytes", space.free_min_bytes))
-    }
-
-    /// The caller must not hold the kitchen's lock.
-    fn price_closed(&self, closed: &ArchivedOrder) -> PricedOrder {
-        let total = self.node().with_kitchen(|kitchen| kitchen.price_order(&closed.order));
-        PricedOrder { order: self.describe_closed(closed), total }
     }
 
     /// Builds the view of a closed order. The caller must not hold the kitchen's lock.
