@@ -5,6 +5,7 @@ use axum::{Extension, Json as JsonBody};
 
 use brigade_protocol as protocol;
 use brigade_protocol::relay::{KitchenCall, RelaySender, RelayedResponse};
+use brigade_web::ProblemKind;
 
 use crate::Backend;
 use crate::api::extract::{Id, Json, Operator};
