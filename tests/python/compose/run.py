@@ -264,7 +264,8 @@ def judge(site, customers):
     assert len(starts) == len(set(starts)), "a step was started twice"
     told = site.any("/v1/statistics")
     assert (told["pizzas_packed"], told["pizzas_discarded"], told["steps_failed"]) == (len(packed), 0, 0), told
-    assert told["incidents_raised"] == 0, told
+    # The arms ask for the all-clear once, at their pairing.
+    assert [incident["kind"] for incident in site.any("/v1/incidents")["items"]] in ([], ["all_clear"]), told
     print(f"{len(accepted)} orders accepted ({len(at_backend)} by the backend), all READY; {len(packed)} pizzas, each packed once, none burnt, failed or remade")
 
 
