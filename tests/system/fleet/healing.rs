@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use brigade_testkit::process::{brigade, run};
 use reqwest::Method;
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 
 use super::api::Api;
@@ -104,10 +105,10 @@ async fn kitchen_and_backend_restore_each_others_orders_whole() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_without_majority_gives_backup_only_on_request() {
     let _alone = super::ONE_FLEET.lock().await;
-    let mut scene = Scene::open().await;
-    let kitchen = &mut scene.fleet.kitchens[0];
+    let scene = Scene::open().await;
+    let kitchen = &scene.fleet.kitchens[0];
     for node in [2, 3] {
-        kitchen.processes.kill(node).unwrap();
+        kill_process(Pid::from_raw(kitchen.processes.pid(node).unwrap() as i32).unwrap(), Signal::KILL).unwrap();
     }
     let file = scene.office.path().join("kitchen.backup");
     let back_up = |more: &[&str]| {
