@@ -26,7 +26,7 @@ INSTALL_TEST := $(ISOLATED) python3 -B tests/python/install/run.py $(TARGET)/deb
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test test-all test-heavy verify fix build docs release deps \
-	release-check test-views long-compatibility long-ci long-simulate long-layouts long-logs long-recovery long-failures long-failovers long-cuts long-breakage long-single long-slowness long-busy long-week long-restores long-chaos long-fleet long-replica long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-rollout long-trials long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-stops long-mutants long-api long-page long-camera long-monitoring \
+	release-check test-views long-compatibility long-ci long-simulate long-layouts long-logs long-recovery long-failures long-failovers long-cuts long-breakage long-single long-slowness long-busy long-week long-restores long-chaos long-fleet long-replica long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-rollout long-trials long-trial-cuts long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-stops long-mutants long-api long-page long-camera long-monitoring \
 	bench bench-instructions bench-schedule bench-system bench-faults bench-witness bench-archive bench-outages bench-report bench-page \
 	release-build image deb deb-arm64 compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros example-micropython example-mujoco demo-mujoco film-mujoco mujoco-deps film
@@ -186,6 +186,10 @@ long-trials: deps ## Upgrade a kitchen on machines with systemd, go back, and tr
 	$(BUILD_TESTED) --workspace --bins
 	scripts/deb $(TARGET)/rollout $(TARGET)/debug
 	INSTALL_PATIENCE_S=400 scripts/test-month $(TARGET)/rollout $(LAST_RELEASE) trials no_program_stops_the_kitchen
+
+long-trial-cuts: deps ## The same as long-trials, with a power cut at each step; needs root
+	$(BUILD_TESTED) --workspace --bins
+	scripts/deb $(TARGET)/rollout $(TARGET)/debug
 	INSTALL_PATIENCE_S=400 scripts/test-month $(TARGET)/rollout $(LAST_RELEASE) trials no_power_cut_during_a_trial_stops_the_kitchen
 
 long-robots: deps ## Pair, commission, reboot, upgrade and purge robots with the packages, on machines with systemd; needs root

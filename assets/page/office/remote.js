@@ -110,8 +110,10 @@ const drawClose = modal => h("div.row", { key: "close" }, h("button.end", { oncl
 async function openHours(title, send) {
   const { createHours } = await import("../setup/hours.js");
   const modal = openModal("remote-hours", title);
-  const draw = () => modal.isOpen() && modal.draw(drawForm(), drawClose(modal));
+  const draw = () => (modal.isOpen() ? modal.draw(drawForm(), drawClose(modal)) : clearInterval(timer));
   const drawForm = createHours(send, draw);
+  // A form that has not been drawn for a while reads its data again.
+  const timer = setInterval(draw, 500);
   draw();
 }
 
