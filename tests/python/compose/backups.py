@@ -27,9 +27,10 @@ def check_backups(site):
 def check_dumps(site, order):
     """An erasure must remove the older dumps."""
     docker("exec", site.ids["postgres-backups"], "touch", "backend-2001-01-01.dump")
-    site.any(f"/v1/orders/{order}/collection", {}, "POST")
-    wait_for("the hand-out", lambda: site.ask("backend", f"/v1/orders/{order}", token=site.operator)["status"] == "COLLECTED")
-    site.ask("backend", f"/v1/orders/{order}/erasure", {"reason": "asked"}, "POST", site.operator)
+    path = f"/v1/orders/{order}"
+    site.any(f"{path}/collection", {}, "POST")
+    wait_for("the hand-out", lambda: site.ask("backend", path, token=site.operator)["status"] == "COLLECTED")
+    site.ask("backend", f"{path}/erasure", {"reason": "asked"}, "POST", site.operator)
     wait_for("only a new dump is left", lambda: len(list_files(site, "postgres-backups", "-name", "*.dump")) == 1)
     return "dumps: an erasure has replaced the older ones"
 
