@@ -43,21 +43,26 @@ export function drawHeadline([level, first, ...others]) {
   document.getElementById("banner").dataset.level = level;
   const headline = document.getElementById("headline");
   patch(headline, [first, others.length > 0 && h("small", {}, ` ${others.join(" ")}`)].filter(Boolean));
-  if (!fitted) resizing.observe(headline);
+  if (!fitted) followWidth(headline);
   shrinkToFit(headline);
 }
 
 let fitted = "", width = 0;
 
-// A button that appears beside the headline changes its room. The text must fit before that frame is painted. Fitting changes the
-// headline's height, which a browser reports as an error if the headline is still observed.
-const resizing = new ResizeObserver(([{ target, contentRect }]) => {
-  if (contentRect.width === width) return;
-  width = contentRect.width;
-  resizing.unobserve(target);
-  shrinkToFit(target);
-  requestAnimationFrame(() => resizing.observe(target));
-});
+/**
+ * A button that appears beside the headline changes its room. The text must fit before that frame is painted. Fitting changes the
+ * headline's height, which a browser reports as an error if the headline is still observed.
+ */
+function followWidth(node) {
+  const observer = new ResizeObserver(([{ contentRect }]) => {
+    if (contentRect.width === width) return;
+    width = contentRect.width;
+    observer.unobserve(node);
+    shrinkToFit(node);
+    requestAnimationFrame(() => observer.observe(node));
+  });
+  observer.observe(node);
+}
 
 /** Shrinks text to fit, because a wall screen can't be scrolled. Measuring is slow, so unchanged text is skipped. */
 function shrinkToFit(node) {
