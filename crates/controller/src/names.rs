@@ -5,7 +5,16 @@ use brigade_api::languages::Translation;
 use brigade_kitchen::ids::OptionId;
 use brigade_kitchen::item::{Choice, Part, Quantity};
 use brigade_kitchen::people::incident::Subject;
-use brigade_kitchen::{Item, Kitchen, Order, RecipeId};
+use brigade_kitchen::{Item, Kitchen, Order, OrderId, RecipeId};
+use brigade_protocol::Id;
+use brigade_protocol::exchange::TWIN_SUFFIX;
+
+/// Returns the ID under which the backend knows an order.
+pub(crate) fn to_backend_id(order: &OrderId) -> Id {
+    let own = order.as_str();
+    let known = own.strip_suffix(TWIN_SUFFIX).filter(|id| !id.is_empty()).unwrap_or(own);
+    known.to_owned().try_into().expect("every order ID is a valid ID")
+}
 
 /// Returns the number that staff call out: the shop's own, or else the daily number. None for an older order that has neither.
 pub(crate) fn find_number(subject: &Subject) -> Option<String> {

@@ -90,7 +90,7 @@ pub(crate) fn describe_stock(kitchen: &Kitchen, offers: &BTreeMap<Id, Offer>) ->
     let assigned = reserving.filter(|order| order.assignment.is_some());
     let describe = |recipe: &Recipe| Some((Id::from(&recipe.id), describe_consumption(recipe, &free)?));
     Some(Stock {
-        counted: assigned.map(|order| crate::leader::backend_sync::request::id(&order.id)).collect(),
+        counted: assigned.map(|order| crate::names::to_backend_id(&order.id)).collect(),
         recipes: kitchen.recipes().take(offers.len()).filter_map(describe).collect(),
         free,
     })

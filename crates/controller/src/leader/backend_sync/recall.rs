@@ -12,8 +12,9 @@ use brigade_protocol::recall::{RECALLED_MAX, Recall, RecallPage, RecalledOrder};
 use brigade_replica::RaftNode;
 use brigade_types::sale::Sale;
 
-use super::request::{find_held, id, progress};
+use super::request::{find_held, progress};
 use crate::leader::Status;
+use crate::names::to_backend_id;
 
 /// Maximum size of a page. It shares a request of 2 MiB with outcomes, log lines and a report.
 const PAGE_BYTES_MAX: usize = 256 << 10;
@@ -131,7 +132,7 @@ fn describe(order: &Order) -> Option<(u64, (RecalledOrder, Extras))> {
     let assignment = order.assignment?;
     let is_starting = order.status == OrderStatus::Accepted && assignment.cleared;
     let recalled = RecalledOrder {
-        order: id(&order.id),
+        order: to_backend_id(&order.id),
         assignment: assignment.number,
         receipt: order.receipt.clone(),
         status: if is_starting { Progress::Starting } else { progress(order.status) },

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use crate::forecasts::{Forecast, Forecasts, find_step};
 use crate::headline::ReplicaFacts;
 use crate::leader::tenure::Shared;
+use crate::names::to_backend_id;
 use brigade_host::clock::wall_ms;
 use brigade_kitchen::backend::feed::{News as KitchenNews, Outcome as FeedOutcome};
 use brigade_kitchen::hours::DAY_MS;
@@ -13,7 +14,7 @@ use brigade_kitchen::{Kitchen, Order, OrderId, OrderStatus};
 use brigade_protocol::allergens::Allergy;
 use brigade_protocol::exchange::{
     Booking, EXCHANGE_ITEMS_MAX, ExchangeRequest, Held, ItemReport, News, OrderForecast, Outcome, PastDays, Progress,
-    Report, TWIN_SUFFIX, UpOf,
+    Report, UpOf,
 };
 use brigade_protocol::guests::OrderAllergy;
 use brigade_protocol::statistics::{DAY_START_MINUTE, EARLIER_DISCARDS, LatestDay};
@@ -55,10 +56,10 @@ pub(crate) fn build_with_guests(kitchen: &Kitchen, now: Millis, what: RequestCon
     let open = open.filter_map(|order| Some((find_held(order)?, Allergy::new(order.allergy.avoid.clone()))));
     let changed = kitchen.feed().take(request.outcomes.len()).filter_map(|outcome| {
         let KitchenNews::Items { order, assignment, allergy, .. } = &outcome.news else { return None };
-        Some((Held { order: id(order), assignment: *assignment }, Allergy::clone(allergy)))
+        Some((Held { order: to_backend_id(order), assignment: *assignment }, Allergy::clone(allergy)))
     });
     let erased = kitchen.feed().take(request.outcomes.len()).filter_map(|outcome| match &outcome.news {
-        KitchenNews::Erased { order, .. } => Some(id(order)),
+        KitchenNews::Erased { order, .. } => Some(to_backend_id(order)),
         _ => None,
     });
     let allergies = Some(OrderAllergy::collect(open.chain(changed)));
@@ -67,7 +68,7 @@ pub(crate) fn build_with_guests(kitchen: &Kitchen, now: Millis, what: RequestCon
 }
 
 pub(super) fn find_held(order: &Order) -> Option<Held> {
-    Some(Held { order: id(&order.id), assignment: order.assignment?.number })
+    Some(Held { order: to_backend_id(&order.id), assignment: order.assignment?.number })
 }
 
 /// Builds a request. `now` is the kitchen's time.
@@ -88,7 +89,8 @@ pub fn of(kitchen: &Kitchen, now: Millis, what: RequestContent) -> ExchangeReque
         outcomes,
         configuration: meta.backend.find_asked_version(),
         configuration_refused: meta.backend.configuration.refused.clone(),
-        counter: wants_ready(kitchen).then(|| kitchen.list_ready().map(id).take(EXCHANGE_ITEMS_MAX).collect()),
+        counter: wants_ready(kitchen)
+            .then(|| kitchen.list_ready().map(to_backend_id).take(EXCHANGE_ITEMS_MAX).collect()),
         ..ExchangeRequest::new(series(kitchen), now, kitchen.feed().next().map_or(meta.feed_last + 1, |o| o.number))
     }
 }
@@ -105,21 +107,10 @@ fn series(kitchen: &Kitchen) -> Id {
     name.parse().expect("hexadecimal digits, a dash and a number form a valid ID")
 }
 
-/// Returns the ID under which the backend knows an order.
-pub(crate) fn id(order: &OrderId) -> Id {
-    let own = order.as_str();
-    own.strip_suffix(TWIN_SUFFIX)
-        .filter(|id| !id.is_empty())
-        .unwrap_or(own)
-        .to_owned()
-        .try_into()
-        .expect("every order ID is a valid ID")
-}
-
 fn outcome(outcome: &FeedOutcome) -> Outcome {
     let news = match &outcome.news {
         KitchenNews::Order { order, assignment, status, reason, daily_number, is_reopened } => News::Order {
-            order: id(order),
+            order: to_backend_id(order),
             assignment: *assignment,
             status: progress(*status),
             reason: reason.as_deref().map(brigade_kitchen::render_text),
@@ -137,7 +128,7 @@ fn outcome(outcome: &FeedOutcome) -> Outcome {
                 sale: Sale::new(prices, None),
             });
             News::Order {
-                order: id(order),
+                order: to_backend_id(order),
                 assignment: *assignment,
                 status: progress(*status),
                 reason: None,
@@ -147,7 +138,7 @@ fn outcome(outcome: &FeedOutcome) -> Outcome {
             }
         }
         KitchenNews::Starting { order, assignment } => News::Order {
-            order: id(order),
+            order: to_backend_id(order),
             assignment: *assignment,
             status: Progress::Starting,
             reason: None,
@@ -221,7 +212,7 @@ pub(crate) fn report_with_forecasts(kitchen: &Kitchen, now: Millis, forecasts: &
         let round = |wall: u64| wall.next_multiple_of(1_000);
         let walls = times.map(|times| times.to_wall(kitchen, now));
         let (p50_wall, p95_wall) = walls.map(|(p50, p95)| (round(p50), round(p95))).unzip();
-        (id(&order.id), OrderForecast { step: find_step(order, kitchen), p50_wall, p95_wall })
+        (to_backend_id(&order.id), OrderForecast { step: find_step(order, kitchen), p50_wall, p95_wall })
     };
     let forecasts = orders.iter().zip(forecasts.list(&orders, kitchen, now)).map(describe).collect();
     Report { forecasts, ..report(kitchen) }

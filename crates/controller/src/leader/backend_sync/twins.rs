@@ -7,7 +7,7 @@ use brigade_replica::RaftNode;
 use super::answer::order_id;
 use crate::archive::read_closed_order;
 
-/// Gives each order in an answer the ID that it has in this kitchen. `request::id` reverses this.
+/// Gives each order in an answer the ID that it has in this kitchen. `names::to_backend_id` reverses this.
 pub(super) async fn rename_twins(node: &RaftNode, answer: &mut ExchangeAnswer) {
     if !node.with_kitchen(|kitchen| kitchen.rules().keeps_books()) {
         return;
