@@ -10,7 +10,7 @@ use brigade_host::clock::wall_ms;
 use brigade_kitchen::backend::feed::{News as KitchenNews, Outcome as FeedOutcome};
 use brigade_kitchen::hours::DAY_MS;
 use brigade_kitchen::status::Capacity;
-use brigade_kitchen::{Kitchen, Order, OrderId, OrderStatus};
+use brigade_kitchen::{Kitchen, Order, OrderStatus};
 use brigade_protocol::allergens::Allergy;
 use brigade_protocol::exchange::{
     Booking, EXCHANGE_ITEMS_MAX, ExchangeRequest, Held, ItemReport, News, OrderForecast, Outcome, PastDays, Progress,
