@@ -8,7 +8,7 @@ use super::later;
 use crate::message::OrderReason;
 use crate::{Kitchen, Millis, Order, OrderId, OrderStatus, Recipe, Reply};
 
-/// The expected length of a hold whose end nobody has announced.
+/// How long a hold is assumed to last if staff have not said when it ends.
 const PAUSE_MS: Millis = 300_000;
 
 /// Returns the time at which `return_orders` should be called, or None if no order is to be handed back.
