@@ -34,6 +34,7 @@ macro_rules! tests {
 tests! {
     opening:
         installation_page_opens_kitchen_and_replaces_first_box,
+        backend_code_survives_change_of_leader,
         new_kitchen_has_empty_menu_and_asks_for_three_nodes,
         killed_init_and_join_succeed_when_repeated;
     by_hand:

@@ -91,6 +91,7 @@ def backend_code_connects_one_kitchen_once(network):
     box1.run(f"brigade ctl backend connect {code}")
     assert len(read(box1, "audit --action connect_backend --outcome done")["items"]) == 1
     other.serve("brigade init main-street")
+    wait_for("the first exchange", lambda: "(connecting)" not in office.run("brigade backend tokens"))
     assert "no longer valid" in other.fail(f"brigade ctl backend connect {code}")
     second = find_code("backend", office.run("brigade backend invite"))
     assert "main-street" in other.fail(f"brigade ctl backend connect {second}"), "the name is taken"

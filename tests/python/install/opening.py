@@ -136,3 +136,24 @@ def killed_init_and_join_succeed_when_repeated(network):
         box.serve(f"brigade join {token}")
     kitchen.wait_until_redundant(box1)
     assert [member["node"] for member in read(box1, "cluster status")["members"]] == [1, 2, 3]
+
+
+def backend_code_survives_change_of_leader(network):
+    boxes, office = kitchen.open_boxes(network), network["office"]
+    backend = office.serve("brigade backend init")
+    leader = kitchen.find_leader(boxes)
+    successor = next(number for number, box in enumerate(boxes, 1) if box is not leader)
+    code = find_code("backend", backend.output)
+
+    # The backend answers only once the node that has asked it no longer leads.
+    os.killpg(backend.child.pid, signal.SIGSTOP)
+    connecting = leader.start(f"brigade ctl backend connect {code}")
+    wait_for("the node's request", lambda: f"{office.address}:8443" in leader.run("ss --tcp --numeric"))
+    wait_for("another leader", lambda: kitchen.ask(leader, f"cluster transfer --to {successor}"))
+    os.killpg(backend.child.pid, signal.SIGCONT)
+    if connecting.wait() != 0:
+        assert "did not respond in time" in connecting.output, connecting.output
+        leader.run(f"brigade ctl backend connect {code}")
+
+    wait_for("the first exchange", lambda: "(connecting)" not in office.run("brigade backend tokens"))
+    assert "no longer valid" in leader.fail(f"brigade ctl backend connect {code}")

@@ -1,5 +1,7 @@
-//! Lets a kitchen connect with a code. The code's secret is stored as a token that expires, works once, and permits nothing else. It is
-//! therefore listed, revoked and audited like any other token.
+//! Lets a kitchen connect with a code. The code's secret is stored as a token that expires, works for one kitchen, and permits nothing
+//! else. It is therefore listed, revoked and audited like any other token.
+//!
+//! A failover can keep a kitchen from storing the token that it got. The code therefore ends only when that token is first used.
 
 use brigade_protocol::Id;
 
@@ -34,6 +36,11 @@ fn name_holder(kitchen: Option<&Id>) -> Holder {
     Holder { role: Role::Kitchen, name: kitchen.map_or_else(|| INVITED.to_owned(), |id| format!("{INVITED} {id}")) }
 }
 
+/// Returns the holder of a code that has been traded for a token, which the kitchen has not used yet.
+pub(super) fn name_claimant(kitchen: &str) -> Holder {
+    Holder { role: Role::Kitchen, name: format!("(connecting) {kitchen}") }
+}
+
 impl Tokens {
     /// Stores an invitation's secret, and returns its token ID. Without `kitchen`, it admits any kitchen that is not registered yet.
     pub async fn invite_kitchen(&self, secret: &str, kitchen: Option<&Id>, life_ms: u64) -> Result<Id, TokenError> {
@@ -45,7 +52,7 @@ impl Tokens {
         Ok(new.id)
     }
 
-    /// Uses up an invitation, registers the kitchen, and returns its new token. A known kitchen keeps its name and place.
+    /// Claims an invitation, registers the kitchen, and returns its new token. A known kitchen keeps its name and place.
     pub(crate) async fn connect_kitchen(
         &self,
         (invitation, holder): (&str, &Holder),
@@ -53,8 +60,9 @@ impl Tokens {
         entry: AuditEntry,
     ) -> Result<String, ConnectError> {
         let known = self.core.store().kitchen(id).await?;
+        let claimant = name_claimant(id.as_str());
         match &known {
-            _ if *holder != name_holder(None) && *holder != name_holder(Some(id)) => {
+            _ if ![name_holder(None), name_holder(Some(id)), claimant.clone()].contains(holder) => {
                 return Err(ConnectError::NotInvited(id.clone()));
             }
             Some(_) if *holder == name_holder(None) => return Err(ConnectError::Registered(id.clone())),
@@ -62,7 +70,12 @@ impl Tokens {
             None => check_new_id(id).map_err(TokenError::from)?,
         }
         let invitation = invitation.to_owned();
-        if !self.core.store().write(move |c| Box::pin(async move { store::take_token(c, &invitation).await })).await? {
+        let holder = holder.clone();
+        let store = self.core.store();
+        if !store
+            .write(move |c| Box::pin(async move { store::pass_token(c, &invitation, &holder, &claimant).await }))
+            .await?
+        {
             return Err(ConnectError::NotInvited(id.clone()));
         }
         let (name, place) = known.map_or((id.to_string(), None), |row| (row.registration.name, row.registration.place));

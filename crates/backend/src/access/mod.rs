@@ -200,14 +200,22 @@ impl Tokens {
         Ok(hash.map(|hash| Signer { id: key.to_owned(), hash }))
     }
 
-    /// Records the current hour as the time of the token's last use, unless that hour is already stored. If the write fails, the request is
-    /// not affected.
+    /// Records the current hour as the time of the token's last use, unless that hour is already stored. A kitchen's first use ends the code
+    /// with which it has connected. If the write fails, the request is not affected.
     pub(crate) async fn record_use(&self, caller: &Caller) {
         let hour = wall_ms() / HOUR_MS;
         let Some(token) = caller.token.as_ref().filter(|token| token.used_hour < Some(hour)) else { return };
         let hash = token.hash.clone();
-        let written =
-            self.core.store().write(move |c| Box::pin(async move { store::record_use(c, &hash, hour).await }));
+        let is_new_kitchen = token.holder.role == Role::Kitchen && token.used_hour.is_none();
+        let spent_code = is_new_kitchen.then(|| invitations::name_claimant(&token.holder.name));
+        let written = self.core.store().write(move |c| {
+            Box::pin(async move {
+                if let Some(holder) = &spent_code {
+                    store::remove_tokens(c, holder).await?;
+                }
+                store::record_use(c, &hash, hour).await
+            })
+        });
         if let Err(error) = Box::pin(written).await {
             tracing::debug!(%error, "Failed to record the use of token {}: {error}", token.id);
         }

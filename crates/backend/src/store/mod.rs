@@ -33,7 +33,7 @@ pub use access::audit::{AuditEntry, AuditFilter, AuditRow};
 pub(crate) use access::deliveries::prune_deliveries;
 pub use access::deliveries::{expire_deliveries, redeliver};
 pub use access::tokens::{Holder, Role, TokenRow, add_token, record_use};
-pub(crate) use access::tokens::{keep_token, remove_token, remove_tokens, take_token, token_in};
+pub(crate) use access::tokens::{keep_token, pass_token, remove_token, remove_tokens, token_in};
 pub use access::webhooks::{put_webhook, remove_webhook};
 pub(crate) use changes::{REVOCATION, prune_changes};
 pub use error::Error;

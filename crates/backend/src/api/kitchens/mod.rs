@@ -148,7 +148,7 @@ pub(crate) async fn renew_token(
 
 /// `POST /v1/kitchens/{id}/connection`: registers a kitchen that has a code from `brigade backend invite`, and returns its token.
 ///
-/// The code's secret is the bearer token. It works once.
+/// The code's secret is the bearer token. It works for one kitchen, until that kitchen has used its token.
 #[utoipa::path(
     post,
     path = "/v1/kitchens/{id}/connection",

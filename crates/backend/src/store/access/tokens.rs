@@ -166,9 +166,15 @@ pub(crate) async fn remove_token(connection: &mut AnyConnection, hash: &str) -> 
     add_change(connection, REVOCATION, "", wall_ms()).await
 }
 
-/// Deletes the token with this ID. Of several concurrent calls, only one returns true.
-pub(crate) async fn take_token(connection: &mut AnyConnection, id: &str) -> Result<bool, Error> {
-    Ok(sqlx::query("DELETE FROM tokens WHERE id = $1").bind(id).execute(connection).await?.rows_affected() == 1)
+/// Gives a token to another holder. Returns false if `from` no longer has it.
+pub(crate) async fn pass_token(
+    connection: &mut AnyConnection,
+    id: &str,
+    from: &Holder,
+    to: &Holder,
+) -> Result<bool, Error> {
+    let query = sqlx::query("UPDATE tokens SET name = $1 WHERE id = $2 AND name = $3");
+    Ok(query.bind(&to.name).bind(id).bind(&from.name).execute(connection).await?.rows_affected() == 1)
 }
 
 /// Deletes all tokens of a holder, and notifies all instances.

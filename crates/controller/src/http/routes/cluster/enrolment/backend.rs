@@ -49,11 +49,11 @@ pub(crate) async fn connect(
     Json(body): Json<ConnectBody>,
 ) -> Result<Answer<ConnectionView>, Problem> {
     let code = Code::parse_as(&body.code, invitation::Kind::Backend).map_err(|why| Problem::new(Kind::Invalid, why))?;
-    // The code works once, so find every reason to refuse before using it.
+    // The code then belongs to this kitchen, so find every reason to refuse before using it.
     check_changeable(&api)?;
     let refused = |why: String| Problem::new(Kind::BackendRefused, why);
     let link = tokio::time::timeout(BACKEND_TIMEOUT, use_code(&code, &api.sources().cluster.kitchen)).await;
-    let late = "the backend did not respond in time, and may have used up the code: check the network";
+    let late = "the backend did not respond in time: check the network, and repeat the command";
     let link = link.map_err(|_| refused(late.to_owned()))?;
     store_link(&api, &requester, Some(link.map_err(|why| refused(why.to_string()))?)).await
 }
