@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use brigade_api::kitchen::upgrade::Restarts;
-use brigade_kitchen::enrolment::EnrolmentChange;
+use brigade_kitchen::enrolment::{EnrolmentChange, SharedSettings};
 use brigade_kitchen::{Command, Kitchen, Millis, NodeId};
 
 const OWNER: NodeId = NodeId::MAX;
@@ -34,6 +34,13 @@ pub(crate) struct Turn {
 
 fn find_value<'k>(kitchen: &'k Kitchen, key: &str) -> Option<&'k String> {
     kitchen.enrolment().settings()?.nodes.get(&OWNER)?.get(key)
+}
+
+/// Returns the kitchen's settings without the turn, which no backup needs.
+pub(crate) fn read_lasting_settings(kitchen: &Kitchen) -> Option<SharedSettings> {
+    let mut settings = kitchen.enrolment().settings()?.clone();
+    settings.nodes.entry(OWNER).and_modify(|record| drop(record.remove(TURN)));
+    Some(settings)
 }
 
 impl Record {

@@ -107,7 +107,7 @@ impl Program {
         match output.status.success() {
             true => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
             false if complaint.trim().is_empty() => Err(format!("it ends with {}", output.status)),
-            false => Err(format!("it ends with {}: {:.COMPLAINT_CHARS_MAX$}", output.status, complaint.trim())),
+            false => Err(format!("its check says: {:.COMPLAINT_CHARS_MAX$}", complaint.trim())),
         }
     }
 

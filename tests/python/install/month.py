@@ -36,14 +36,21 @@ WantedBy=multi-user.target
 """
 
 
+def read_old_file(name):
+    shown = ["git", "-C", kitchen.DOCS, "show", f"{os.environ['MONTH_OLD_COMMIT']}:cluster/{name}"]
+    return subprocess.check_output(shown, text=True)
+
+
 def pack_last_release(folder):
-    """Returns the package with the program and the units of the last release."""
+    """Returns the package with the program, the units and the scripts of the last release."""
     tree = folder / "last-release"
     subprocess.run(["dpkg-deb", "--raw-extract", PACKAGE, tree], check=True)
     subprocess.run(["strip", "-o", tree / "usr/bin/brigade", os.environ["MONTH_OLD_PROGRAM"]], check=True)
     for unit in tree.rglob("*.service"):
-        shown = ["git", "-C", kitchen.DOCS, "show", f"{os.environ['MONTH_OLD_COMMIT']}:cluster/{unit.name}"]
-        unit.write_bytes(subprocess.run(shown, check=True, capture_output=True).stdout)
+        unit.write_text(read_old_file(unit.name))
+    for script in (tree / "DEBIAN" / name for name in ("postinst", "prerm", "postrm")):
+        generated = re.findall(r"(?s)# Automatically added.*?# End automatically added section", script.read_text())
+        script.write_text(read_old_file(f"debian/{script.name}").replace("#DEBHELPER#", "\n".join(generated)))
     version = subprocess.check_output([tree / "usr/bin/brigade", "--version"], text=True).split()[1]
     control = tree / "DEBIAN/control"
     control.write_text(re.sub(r"(?m)^Version: [^-\n]+", f"Version: {version}", control.read_text()))

@@ -43,8 +43,20 @@ def survive(boxes, package, good, has_power_cut):
         cut_power(boxes)
     wait_for("the verdict", lambda: any("failed its trial" in str(node["waits_for"]) for node in list_nodes(boxes)))
     assert "upgrade.refused" in str(kitchen.call(boxes[0], "/v1/problems")[1])
+    if list_nodes(boxes)[0]["version"] != "0.6.0":
+        wait_for("the headline", lambda: "has failed its check or its trial" in kitchen.read_headline(boxes[0]))
     roll_out(boxes, good)
     assert all(filecmp.cmp(box.state / "program/proven", box.root / "usr/bin/brigade", False) for box in boxes)
+
+
+def go_back_too_late(boxes, last_release):
+    """After the switch, the older package must stop no node, not even after a power cut."""
+    boxes[0].run("brigade ctl upgrade finish")
+    install_at_once(boxes, last_release)
+    cut_power(boxes)
+    wait_for("three refusals", lambda: str(list_nodes(boxes)).count("can't open the data") == 3)
+    roll_out(boxes, PACKAGE)
+    assert not any((box.root / "etc/systemd/system/brigade.service.d/launch.conf").exists() for box in boxes)
 
 
 def try_programs(network, has_power_cut):
@@ -60,6 +72,8 @@ def try_programs(network, has_power_cut):
         ("a program that hangs", lambda: survive(boxes, broken["hangs"], PACKAGE, has_power_cut)),
         ("a program that exits", lambda: survive(boxes, broken["exits"], PACKAGE, has_power_cut)),
     ]
+    if has_power_cut:
+        steps.append(("the last release after the switch", lambda: go_back_too_late(boxes, month.last_release)))
     cook_through(network, month, office, steps)
 
 

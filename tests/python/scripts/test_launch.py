@@ -54,6 +54,7 @@ class LaunchTest(unittest.TestCase):
         """Returns True if the file that a node takes for its new program succeeds."""
         environment = self.environment | {"INSTALLED_PROGRAM": str(self.installed)}
         ended = subprocess.run([self.watched, "-c", "true", *words], env=environment, capture_output=True)
+        self.complaint = ended.stderr.decode()
         return ended.returncode == 0
 
     def test_only_stop_by_person_starts_installed_program(self):
@@ -77,6 +78,18 @@ class LaunchTest(unittest.TestCase):
         self.install(b"")
         self.assertFalse(self.call_watched_file("--check"), "the node needs no turn")
         self.assertTrue(self.watched.samefile(self.installed))
+
+    def test_power_cut_forgets_unfinished_trial_but_not_failed_one(self):
+        for has_failed in (False, True):
+            self.runs_copy()
+            self.call_watched_file()
+            if has_failed:
+                self.stop("exit-code", "3")
+            for note in self.notes.iterdir():
+                note.unlink()
+            self.assertTrue(self.runs_copy())
+            self.assertEqual(self.call_watched_file("--check"), not has_failed)
+        self.assertIn("(exit-code 3)", self.complaint)
 
     def test_node_stays_down_only_once_both_programs_have_given_up(self):
         starts = [self.runs_copy()]

@@ -113,9 +113,14 @@ impl Facts {
         ]
     }
 
-    fn list_invisible_warnings(&self) -> [Option<Finding>; 9] {
+    fn list_invisible_warnings(&self) -> [Option<Finding>; 10] {
         let cloned = &self.replica.cloned_nodes;
         let name_clone = |node| Finding::warn("cloned", Message::new("headline.cloned").with("node", node));
+        // `upkeep` lists the problem, so this finding only has words for the headline.
+        let name_refusal = |node| Finding {
+            parts: Vec::new(),
+            ..Finding::warn("upgrade", Message::new("upgrade.refused").with("node", node))
+        };
         [
             self.printer.clone().map(|message| Finding::warn("printer", message)),
             self.backend_problem.map(|problem| Finding::warn("backend", describe_backend_problem(problem))),
@@ -125,6 +130,7 @@ impl Facts {
             self.long_wait.clone().map(|message| Finding::warn("waiting", message)),
             cloned.first().map(|node| name_clone(node).split(cloned)),
             self.judge_files(),
+            self.replica.refusing_nodes.first().map(name_refusal),
             self.lacks_spare.then(|| Finding::warn("no_spare", Message::new("headline.no_spare"))),
         ]
     }

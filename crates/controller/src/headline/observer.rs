@@ -65,6 +65,8 @@ pub(crate) struct ReplicaFacts {
     pub cloned_nodes: Vec<NodeId>,
     /// Nodes whose file differs in a key that must match, each with the first such key.
     pub differing_files: Vec<(NodeId, String)>,
+    /// Nodes whose newly installed program has failed its check or its trial.
+    pub refusing_nodes: Vec<NodeId>,
     pub control: Control,
     /// True if the leader is a witness or in maintenance, and therefore instructs no device.
     pub is_leader_sidelined: bool,
@@ -130,6 +132,7 @@ impl Observer {
             backend_problem,
             cloned_nodes: Vec::new(),
             differing_files: Vec::new(),
+            refusing_nodes: Vec::new(),
             is_halted: is_commit_failing || nodes::is_halted(node, &stalls, &unanswering, is_cut_off),
             missing_members,
             stalls,

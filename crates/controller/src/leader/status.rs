@@ -65,6 +65,8 @@ pub struct Status {
     pub cloned_nodes: Vec<NodeId>,
     /// Nodes whose file differs in a key that must match, each with the first such key.
     pub differing_files: Vec<(NodeId, String)>,
+    /// Nodes whose newly installed program has failed its check or its trial.
+    pub refusing_nodes: Vec<NodeId>,
     /// The public keys that each paired device has last reported to this node, joined by commas.
     pub device_keys: BTreeMap<DeviceId, String>,
 }

@@ -20,6 +20,7 @@ use brigade_sealing::RecoveryKey;
 
 use crate::config::backups::Options;
 use crate::config::{Config, StoredConfig};
+use crate::upgrade_record::read_lasting_settings;
 
 const KEY_POLL: Duration = Duration::from_millis(50);
 const KEY_PATIENCE: Duration = Duration::from_secs(10);
@@ -94,7 +95,10 @@ pub(crate) fn describe_contents(kitchen: &Kitchen) -> Contents {
         .with_part("menu", &kitchen.menu_revision().to_string())
         .with_part("access", &json!([tokens, webhooks, pairings, backend]).to_string())
         .with_part("erasures", &kitchen.guest_retention().requests.to_string())
-        .with_part("settings", &json!([kitchen.settings(), kitchen.hours(), enrolment.settings()]).to_string())
+        .with_part(
+            "settings",
+            &json!([kitchen.settings(), kitchen.hours(), read_lasting_settings(kitchen)]).to_string(),
+        )
 }
 
 struct Replica {

@@ -60,6 +60,8 @@ pub(crate) struct Upkeep {
     request: Arc<AtomicU64>,
     /// The last report of each other node, with its time (CLOCK_BOOTTIME). The copy of a node that has gone still counts.
     heard: Mutex<BTreeMap<NodeId, (Report, u64)>>,
+    /// The nodes that have not answered the last request for a report.
+    silent: Mutex<BTreeSet<NodeId>>,
     upgrade: upgrade::State,
 }
 
@@ -113,6 +115,7 @@ impl Upkeep {
             backups: watch::Sender::default(),
             request: Arc::default(),
             heard: Mutex::default(),
+            silent: Mutex::default(),
         })
     }
 
@@ -144,6 +147,7 @@ impl Upkeep {
                 self.collect_reports().await;
                 self.follow_settings().await;
                 self.follow_turn().await;
+                self.note_refusals();
                 // A new kitchen stores its settings as soon as a node is in charge.
                 let _ = tokio::time::timeout(ASK_EVERY, status.wait_for(|status| status.tenures != tenures)).await;
             }
@@ -183,8 +187,9 @@ impl Upkeep {
         self.config.backup.as_ref().is_some_and(|options| age_ms > 2 * options.every().as_millis())
     }
 
-    async fn collect_reports(&self) {
+    pub(crate) async fn collect_reports(&self) {
         let reports = self.ask_others::<Report>("GET", REPORT_PATH, String::new(), ASK_TIMEOUT, |_| true).await;
+        *self.silent.lock() = reports.iter().filter(|(_, report)| report.is_none()).map(|(node, _)| *node).collect();
         let now = boottime_ms();
         let normalize = |report: Report| Report { settings: normalize_settings(report.settings), ..report };
         let reports = reports.into_iter().filter_map(|(node, report)| Some((node, (normalize(report?), now))));

@@ -22,7 +22,8 @@ pub(crate) fn compare_settings(config: &Config, nodes: &[NodeUpkeepView]) -> Vec
         findings.push(Finding::unchecked(TOPIC, "the running node has an older release, which does not compare them"));
     }
     let own = mask_secret_files(config.list_shared_settings());
-    if known.iter().any(|node| node.node == config.node && node.settings != own) {
+    // An older release reports other keys.
+    if known.iter().any(|node| node.node == config.node && node.differing.is_some() && node.settings != own) {
         findings.push(Finding::warning(
             TOPIC,
             "this node's file has changed since its start",

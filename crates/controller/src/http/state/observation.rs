@@ -17,10 +17,16 @@ pub(crate) fn observe(api: &Api, is_cut_off: bool) -> ReplicaFacts {
     let backend_problem = api.sources().leader.borrow().backend_problem;
     let cloned_nodes = api.sources().leader.borrow().cloned_nodes.clone();
     let differing_files = api.sources().leader.borrow().differing_files.clone();
+    let refusing_nodes = api.sources().leader.borrow().refusing_nodes.clone();
     let evidence = api.sources().leader.borrow().read_evidence();
     let mut observer = api.0.observer.lock();
     observer.note_evidence(evidence);
-    ReplicaFacts { cloned_nodes, differing_files, ..observer.observe(api.node(), backend_problem, is_cut_off) }
+    ReplicaFacts {
+        cloned_nodes,
+        differing_files,
+        refusing_nodes,
+        ..observer.observe(api.node(), backend_problem, is_cut_off)
+    }
 }
 
 /// Returns true if this replica knows that the devices obey a current controller, or may be switched off.

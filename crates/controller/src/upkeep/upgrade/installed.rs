@@ -54,10 +54,13 @@ impl Watcher {
 
     async fn watch(&self, upkeep: &Upkeep) {
         let mut handled = None;
+        // After a failed trial, the node starts beside the failed program, and must say so at once.
+        let at_start = self.program.find_replacement();
         loop {
             sleep(ASK_EVERY).await;
             let Some(stamp) = self.program.find_replacement().filter(|stamp| handled != Some(*stamp)) else { continue };
-            if self.wait_for_turn(upkeep, stamp).await {
+            let quiet_ms = if at_start == Some(stamp) { 0 } else { QUIET_MS };
+            if self.wait_for_turn(upkeep, stamp, quiet_ms).await {
                 info!("This node restarts with its new program");
                 return self.is_due.store(true, Relaxed);
             }
@@ -67,13 +70,13 @@ impl Watcher {
     }
 
     /// Returns false if the file is the running program, or is replaced again.
-    async fn wait_for_turn(&self, upkeep: &Upkeep, stamp: Stamp) -> bool {
+    async fn wait_for_turn(&self, upkeep: &Upkeep, stamp: Stamp, quiet_ms: Millis) -> bool {
         let program = self.program.clone();
         if matches!(tokio::task::spawn_blocking(move || program.has_same_bytes()).await, Ok(Ok(true))) {
             return false;
         }
         let found_at = boottime_ms();
-        let mut check_at = found_at + QUIET_MS;
+        let mut check_at = found_at + quiet_ms;
         let mut state = Installed { waits_for: "the program is being checked".to_owned(), ..Installed::default() };
         while self.program.find_replacement() == Some(stamp) {
             if state.release.is_none() && boottime_ms() >= check_at {

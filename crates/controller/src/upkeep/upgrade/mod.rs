@@ -92,13 +92,15 @@ impl State {
 
 impl Upkeep {
     pub(crate) fn describe_upgrade(&self) -> UpgradeView {
-        let describe_node = |Member { node, is_responding, report, .. }: Member| {
+        let describe_node = |member: Member| {
+            let is_present = self.is_present(&member);
+            let Member { node, report, .. } = member;
             let mut view = NodeUpgradeView::default();
             view.node = node;
             view.version = self.node.find_release(node);
             if let Some(why) = self.explain_old_release(node) {
                 view.waits_for = Some(why);
-            } else if !is_responding {
+            } else if !is_present {
                 view.waits_for = Some("the node does not answer".to_owned());
             } else if let Some(installed) = report.upgrade.installed {
                 view.installed = installed.release;
@@ -118,6 +120,18 @@ impl Upkeep {
         view.kept_backup = self.upgrade.switch.lock().kept_backup.as_ref().map(|path| path.display().to_string());
         view.nodes = self.list_members().into_iter().map(describe_node).collect();
         view
+    }
+
+    /// Returns true if the member has answered the last request for its report.
+    fn is_present(&self, member: &Member) -> bool {
+        member.is_responding && !self.silent.lock().contains(&member.node)
+    }
+
+    /// Tells the headline which nodes have refused their new program.
+    pub(super) fn note_refusals(&self) {
+        let has_refused = |member: &Member| member.report.upgrade.installed.as_ref().is_some_and(|it| it.is_refused);
+        let nodes: Vec<NodeId> = self.list_members().into_iter().filter(has_refused).map(|it| it.node).collect();
+        self.status.send_if_modified(|status| std::mem::replace(&mut status.refusing_nodes, nodes.clone()) != nodes);
     }
 
     /// Returns the cure if this node refuses `member` for its age. Such a member would otherwise seem to be down.

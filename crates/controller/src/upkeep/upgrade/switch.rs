@@ -34,14 +34,19 @@ impl Upkeep {
             return Ok(None);
         };
         let wait = |why: String| Err(Obstacle(why));
+        if self.node.leader().is_none() {
+            return wait("no node leads: start the nodes that are down".to_owned());
+        }
         let members = self.list_members();
-        for Member { node, is_responding, report, .. } in &members {
+        for member @ Member { node, report, .. } in &members {
             if let Some(why) = self.explain_old_release(*node) {
                 return wait(why);
             }
             let is_old = heard.get(node).is_none_or(|rules| *rules <= current);
             match report.settings.contains_key(RULES_MAX) {
-                _ if !is_responding => return wait(format!("node {node} does not report: start it, or replace it")),
+                _ if !self.is_present(member) => {
+                    return wait(format!("node {node} does not report: start it, or replace it"));
+                }
                 true if is_old => return wait(format!("node {node} has rules_max: remove that, and restart the node")),
                 false if is_old => return wait(format!("node {node} does not support rules version {newest} yet")),
                 _ if report.upgrade.installed.is_some() => return wait(format!("node {node} has another program")),

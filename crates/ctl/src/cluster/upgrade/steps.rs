@@ -21,7 +21,8 @@ const ALL: &str = "all";
 /// The other words in the manual's first column, each with a route and a test of its answer.
 type Subject = (&'static str, &'static str, fn(&Value) -> bool);
 
-const SUBJECTS: [Subject; 10] = [
+const SUBJECTS: [Subject; 11] = [
+    ("old rules", "/v1/cluster", |cluster| cluster["rules"].as_u64() < Some(Rules::OLDEST.0.into())),
     ("robots", "/v1/devices", |devices| has_item(devices, "kind", "robot")),
     ("ovens", "/v1/devices", |devices| has_item(devices, "kind", "oven")),
     ("cameras", "/v1/devices", |devices| has_item(devices, "kind", "camera")),

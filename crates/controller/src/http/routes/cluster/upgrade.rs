@@ -102,6 +102,8 @@ pub(crate) async fn take_turn(
 )]
 pub(crate) async fn finish(State(api): State<Api>, requester: Requester) -> Result<Answer<UpgradeView>, Problem> {
     let upkeep = find_upkeep(&api)?;
+    // A node that has just failed would still count by its last report.
+    upkeep.collect_reports().await;
     if let Some(to) = upkeep.find_finishable_rules()? {
         if api.0.status.borrow().decided_rules != Some(to) {
             note_change(&api, &requester, format!("the upgrade to rules version {to} is finished")).await?;
