@@ -1,20 +1,24 @@
 //! Finds orders by what a guest says on the phone. The kitchen and the main backend search in the same way.
 
+mod phone;
+
 use brigade_types::Ticket;
+
+use phone::Phone;
 
 /// Maximum length of a search, in characters.
 const CHARS_MAX: usize = 100;
-/// Fewer characters of a phone number or a reference would match too many orders.
+/// Fewer characters of a reference would match too many orders.
 const PART_MIN: usize = 4;
-/// A number that was stored without its country must have this many digits to match one with it.
-const NATIONAL_MIN: usize = 7;
 
 /// The words of a search. An empty one matches every order.
 #[derive(Clone, Debug, Default)]
 pub struct Search {
     text: String,
-    /// Empty unless the search may be a phone number.
-    digits: String,
+    /// The spellings of each word.
+    words: Vec<[String; 2]>,
+    /// None if the search has letters.
+    phone: Option<Phone>,
     skips_guests: bool,
 }
 
@@ -25,8 +29,8 @@ impl Search {
             return Err(format!("search is too long: use at most {CHARS_MAX} characters"));
         }
         let text = fold(words.trim().trim_start_matches('#'));
-        let digits = if text.contains(char::is_alphabetic) { String::new() } else { list_digits(&text) };
-        Ok(Self { digits, text, skips_guests: false })
+        let phone = (!text.contains(char::is_alphabetic)).then(|| Phone::parse(&text));
+        Ok(Self { words: words.split_whitespace().map(list_spellings).collect(), phone, text, skips_guests: false })
     }
 
     /// Returns a search that ignores names and phone numbers. A match would reveal them.
@@ -43,30 +47,37 @@ impl Search {
             return true;
         }
         let numbers = [id, ticket.display_number.trim_start_matches('#'), &ticket.reference].map(fold);
-        let name = fold(ticket.guest_name.reveal());
         numbers.contains(&self.text)
             || daily_number.is_some_and(|number| number.to_string() == self.text)
             || (self.text.len() >= PART_MIN && fold(&ticket.reference).contains(&self.text))
-            || (!self.skips_guests
-                && (self.text.split_whitespace().all(|word| name.contains(word)) || self.matches_phone(phone)))
+            || (!self.skips_guests && (self.matches_name(ticket.guest_name.reveal()) || self.matches_phone(phone)))
     }
 
-    /// Either number may begin with a country's code instead of a zero.
-    fn matches_phone(&self, phone: &str) -> bool {
-        let stored = list_digits(&fold(phone));
-        let national = stored.trim_start_matches('0');
-        let wanted = if self.digits.len() < NATIONAL_MIN { &self.digits } else { self.digits.trim_start_matches('0') };
-        (wanted.len() >= PART_MIN && stored.contains(wanted))
-            || (national.len() >= NATIONAL_MIN && wanted.ends_with(national))
+    fn matches_name(&self, name: &str) -> bool {
+        let names = list_spellings(name);
+        self.words.iter().all(|word| names.iter().any(|name| word.iter().any(|word| name.contains(word))))
     }
+
+    fn matches_phone(&self, stored: &str) -> bool {
+        self.phone.as_ref().is_some_and(|phone| phone.is_part_of(&fold(stored)))
+    }
+}
+
+/// A keyboard without "ü" gives "Muller" or "Mueller". A combining diaeresis counts like the letter that has one.
+fn list_spellings(text: &str) -> [String; 2] {
+    let mut spelt = String::new();
+    for letter in text.to_lowercase().chars() {
+        match letter {
+            '\u{308}' => spelt.push('e'),
+            'ä' | 'ö' | 'ü' | 'ø' => spelt.extend([letter, 'e']),
+            _ => spelt.push(letter),
+        }
+    }
+    [fold(text), fold(&spelt)]
 }
 
 fn fold(text: &str) -> String {
     deunicode::deunicode(text).trim().to_ascii_lowercase()
-}
-
-fn list_digits(text: &str) -> String {
-    text.chars().filter(char::is_ascii_digit).collect()
 }
 
 #[cfg(test)]
@@ -74,11 +85,21 @@ mod tests {
     use super::*;
 
     #[test]
+    fn umlaut_finds_its_other_spellings() {
+        for name in ["Mueller", "Muller", "Mu\u{308}ller"] {
+            let ticket = Ticket { guest_name: name.into(), ..Ticket::default() };
+            assert!(Search::parse(Some("MÜLLER")).unwrap().matches("o1", None, &ticket, ""), "{name}");
+        }
+    }
+
+    #[test]
     fn order_is_found_by_number_name_or_phone_and_by_nothing_else() {
         let ticket =
             Ticket { display_number: "A7".into(), guest_name: "Zoë Müller".into(), reference: "Shop/0042".into() };
         let finds = |words, phone| Search::parse(Some(words)).unwrap().matches("web-1", Some(41), &ticket, phone);
-        for words in ["41", "#41", "a7", "WEB-1", "mull zoe", "0042", "0171 2345678", "+49 171 2345678", "5678", ""] {
+        for words in
+            ["41", "#41", "a7", "WEB-1", "mull zoe", "Mueller", "0042", "0171 2345678", "+49 171 2345678", "5678", ""]
+        {
             assert!(finds(words, "+49 (171) 234-5678") && finds(words, "0171/2345678"), "{words}");
         }
         for words in ["4", "7", "web", "zoe meier", "678", "0171 2345679", "%", "0000"] {
