@@ -26,7 +26,7 @@ INSTALL_TEST := $(ISOLATED) python3 -B tests/python/install/run.py $(TARGET)/deb
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test test-all test-heavy verify fix build docs release deps \
-	release-check test-views long-compatibility long-ci long-simulate long-layouts long-logs long-recovery long-failures long-failovers long-cuts long-breakage long-single long-slowness long-busy long-week long-restores long-chaos long-fleet long-replica long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-rollout long-trials long-trial-cuts long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-stops long-mutants long-api long-page long-camera long-monitoring \
+	release-check test-views long-compatibility long-ci long-simulate long-layouts long-logs long-recovery long-failures long-failovers long-cuts long-breakage long-single long-slowness long-busy long-week long-books long-restores long-chaos long-fleet long-replica long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-rollout long-trials long-trial-cuts long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-stops long-mutants long-api long-page long-camera long-monitoring \
 	bench bench-instructions bench-schedule bench-system bench-faults bench-witness bench-archive bench-outages bench-report bench-page \
 	release-build image deb deb-arm64 compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros example-micropython example-mujoco demo-mujoco film-mujoco mujoco-deps film
@@ -129,6 +129,9 @@ long-busy: deps ## Cook beside four busy processes, without a restart or an alar
 
 long-week: deps ## Run a chain of six kitchens for a week in virtual time: SEED=17
 	WEEK_SEED=$(SEED) $(TEST) --quiet --test week -- --nocapture every_order_of_a_week
+
+long-books: deps ## Compare a shop's, the backend's and the kitchens' books after a month in virtual time: SEED=17
+	WEEK_SEED=$(SEED) $(TEST) --quiet --test week -- --ignored --nocapture books_of_a_month
 
 long-restores: deps ## Restore a backend and its kitchens in virtual time, and check every order: SEEDS=1000 FROM=0
 	RUSH_SEEDS=$(SEEDS) RUSH_FROM=$(FROM) $(TEST) --quiet --test week -- --nocapture restores

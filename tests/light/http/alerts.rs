@@ -45,6 +45,7 @@ async fn service_in_url_chooses_the_body_and_is_not_sent() {
     let text = "k1: This is a test. Alerts from k1 reach you.";
     assert_eq!(send_test("/topic#service=ntfy", "").await.1, ["/topic", "text/plain; charset=utf-8", "urgent", text]);
     assert_eq!(send_test("/hook?thread_id=7#service=discord", "").await.1[0], "/hook?thread_id=7&wait=true");
+    assert_eq!(send_test("/api/webhooks/1/k#service=discord", "").await.1[0], "/api/v10/webhooks/1/k?wait=true");
     let [_, _, _, plain] = send_test("/hook#top", "").await.1;
     let plain: serde_json::Value = plain.parse().unwrap();
     assert_eq!([&plain["type"], &plain["text"], &plain["data"]["kitchen"]], ["kitchen.test", text, "k1"]);

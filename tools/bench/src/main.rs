@@ -143,6 +143,8 @@ enum What {
     Overload,
     /// The main backend's lists, with 10,000 and 100,000 past orders
     Lists,
+    /// Head office's commands with 1,000 kitchens, and large exports
+    Office,
     /// Time to sign and to verify one instruction
     Signature,
     /// Latency and failover, with and without signatures
@@ -182,6 +184,7 @@ struct Figures {
     overload: Option<backend::overload::Figures>,
     #[serde(skip_serializing_if = "Option::is_none")]
     lists: Option<backend::lists::Figures>,
+    office: Option<backend::office::Figures>,
     #[serde(skip_serializing_if = "Option::is_none")]
     signature: Option<signatures::Cost>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -297,6 +300,7 @@ async fn groups(args: &Args, stop: &CancellationToken) -> Figures {
         backend: groups.measure(What::Backend, "backend", backend::measure(args)).await,
         overload: groups.measure(What::Overload, "overload", backend::overload::measure(args)).await,
         lists: groups.measure(What::Lists, "lists", backend::lists::measure(args)).await,
+        office: groups.measure(What::Office, "office", backend::office::measure(args)).await,
         signature: groups.measure(What::Signature, "one signature", async { signatures::measure_cost() }).await,
         signed: groups
             .measure(What::Signed, "signed and unsigned kitchens", signatures::compare_kitchens(args.trials, stop))
@@ -360,6 +364,7 @@ impl Figures {
         self.backend.iter().for_each(backend::Figures::print);
         self.overload.iter().for_each(backend::overload::Figures::print);
         self.lists.iter().for_each(backend::lists::Figures::print);
+        self.office.iter().for_each(backend::office::Figures::print);
         self.signature.iter().for_each(signatures::Cost::print);
         self.signed.iter().for_each(signatures::Comparison::print);
     }

@@ -9,20 +9,33 @@ use futures::{StreamExt, stream};
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
 
-use super::support::{Kind, Site, both, create_database, plain, wait_for};
+use super::support::{Instance, Kind, Site, both, create_database, plain, wait_for};
+
+/// Such a request touches no database, unless it is refused first.
+async fn ask_without_token(api: &Instance) -> reqwest::Response {
+    plain().get(format!("{}/v1/orders", api.url)).send().await.unwrap()
+}
+
+/// Returns once the backend refuses work. Its writes wait until the token is cancelled.
+pub async fn stall_database(api: &Instance) -> (CancellationToken, tokio::task::JoinSet<()>) {
+    let (release, mut jobs) = (CancellationToken::new(), tokio::task::JoinSet::new());
+    for _ in 0..200 {
+        let (store, release) = (api.backend.store().clone(), release.clone());
+        let wait = async move {
+            release.cancelled().await;
+            Ok(())
+        };
+        jobs.spawn(async move { drop(store.write(|_| Box::pin(wait)).await) });
+    }
+    wait_for("the overload", async || ask_without_token(api).await.status() == 503).await;
+    (release, jobs)
+}
 
 both! {
     async fn work_is_refused_with_retry_after_while_database_is_behind(site: Site) {
         let (api, line) = (&site.first, site.first.register("k1").await);
-        let (release, mut jobs) = (CancellationToken::new(), tokio::task::JoinSet::new());
-        for _ in 0..200 {
-            let (store, release) = (api.backend.store().clone(), release.clone());
-            jobs.spawn(async move { store.write(|_| Box::pin(async move { release.cancelled().await; Ok(()) })).await });
-        }
-        // A request without a token touches no database, unless it is refused first.
-        let ask = async || plain().get(format!("{}/v1/orders", api.url)).send().await.unwrap();
-        wait_for("the overload", async || ask().await.status() == 503).await;
-        assert!(ask().await.headers().contains_key("retry-after"));
+        let (release, jobs) = stall_database(api).await;
+        assert!(ask_without_token(api).await.headers().contains_key("retry-after"));
         assert_eq!(api.place("o1").await.1["type"], "urn:brigade:problem:overloaded");
 
         let (kitchen, waiting) = (&line.kitchen.id, brigade_backend::Waiting::No);

@@ -86,6 +86,26 @@ both! {
         assert!(list_kept(api).await.is_empty());
     }
 
+    async fn signed_webhook_is_stored_while_other_orders_are_shed(site: Site) {
+        std::fs::write(site.path("secret"), SECRET).unwrap();
+        let mapping = json!({ "secret_files": { "shop": site.path("secret") } });
+        restart_with(&mut site, json!({ "deliverect": mapping })).await;
+        let api = &site.first;
+        api.register("k1").await.turn(0).await;
+        let (release, jobs) = crate::overload::stall_database(api).await;
+        let order = build_order("a", "MARGHERITA", 1, 0);
+        let signed = send_signed(api, "imports/deliverect", "x-server-authorization-hmac-sha256", SECRET, &order);
+        let shed = async {
+            // The signed request was sent first, and a refusal would come at once.
+            for _ in 0..20 {
+                assert_eq!(api.place("o1").await.0, 503);
+            }
+            release.cancel();
+            jobs.join_all().await;
+        };
+        assert_eq!(tokio::join!(signed, shed).0, 201);
+    }
+
     async fn signed_webhook_needs_no_token_and_opens_nothing_else(site: Site) {
         std::fs::write(site.path("secret"), format!("\u{feff}{SECRET} \r\n")).unwrap();
         let mapping = json!({ "secret_files": { "shop": site.path("secret") } });

@@ -61,14 +61,27 @@ pub async fn measure(args: &Args) -> Result<Figures> {
     Ok(Figures { database: chain.database.name(), medians_ms })
 }
 
-/// Returns the SQL that adds one order, audit record and log line per second, and an acknowledged escalation for every tenth.
-fn write_history(from: u32, to: u32) -> String {
-    let numbers = format!("WITH RECURSIVE n (i) AS (SELECT {from} UNION ALL SELECT i + 1 FROM n WHERE i + 1 < {to})");
-    let now = brigade_host::clock::wall_ms();
+fn count_up(from: u32, to: u32) -> String {
+    format!("WITH RECURSIVE n (i) AS (SELECT {from} UNION ALL SELECT i + 1 FROM n WHERE i + 1 < {to})")
+}
+
+/// Returns the SQL that adds one closed order per second.
+pub(super) fn write_orders(from: u32, to: u32) -> String {
+    let numbers = count_up(from, to);
     format!(
         "{numbers} INSERT INTO orders (id, body, client, pizzas, state, kitchen, assignment, cancel_requested, reason, returned_by, revision, \
          placed_wall, changed_wall) SELECT 'o' || i, '{{\"items\":[\"funghi\"]}}', CASE WHEN i % 3 = 0 THEN 'other' ELSE 'shop' END, 1, \
-         CASE WHEN i % 7 = 0 THEN 'CANCELLED' ELSE 'COLLECTED' END, 'k' || (i % 20), 1, 0, '', '', 6, i * 1000, i * 1000 FROM n; \
+         CASE WHEN i % 7 = 0 THEN 'CANCELLED' ELSE 'COLLECTED' END, 'k' || (i % 20), 1, 0, '', '', 6, i * 1000, i * 1000 FROM n"
+    )
+}
+
+/// Returns the SQL that adds one order, audit record and log line per second, and an acknowledged escalation for every tenth.
+fn write_history(from: u32, to: u32) -> String {
+    let numbers = count_up(from, to);
+    let orders = write_orders(from, to);
+    let now = brigade_host::clock::wall_ms();
+    format!(
+        "{orders}; \
          {numbers} INSERT INTO audit (wall, name, actor, role, action, object, detail, reason, refusal) \
          SELECT i * 1000, 'shop', 'shop', 'client', 'place_order', 'orders/o' || i, '', '', '' FROM n; \
          {numbers} INSERT INTO log_batches \

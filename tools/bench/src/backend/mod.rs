@@ -6,6 +6,7 @@ mod chain;
 mod database;
 pub mod kitchens;
 pub mod lists;
+pub mod office;
 pub mod overload;
 mod recording;
 

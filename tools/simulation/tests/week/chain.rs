@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use brigade_backend::store::{self, AuditEntry, Mode, OrderRow, Registration};
 use brigade_backend::{Backend, Options};
+use brigade_kitchen::webhooks::{Secret, Webhook};
 use brigade_simulate::{Backup, Plan};
 use serde_json::from_value;
 
@@ -63,6 +64,13 @@ impl<'a> Chain<'a> {
             let registration = Registration { id, name, place: None, mode: Mode::Pull, urls, api_token };
             let profile = from_value(shop.write_profile()).unwrap();
             backend.kitchens.register_with(registration, profile, AuditEntry::default()).await.unwrap();
+        }
+        if story.has_webhook {
+            let webhook =
+                Webhook { id: "shop".into(), url: "https://shop.example/".into(), shop: None, secret: Secret([7; 32]) };
+            let put =
+                backend.store().write(|c| Box::pin(store::put_webhook(c, webhook, false, None, AuditEntry::default())));
+            put.await.unwrap();
         }
         let sites = plans.iter().enumerate().map(|(index, plan)| Site::open(index, plan)).collect();
         Self { story, dir, clocks, backend, sites, backups: BTreeMap::new(), record: Record::default() }

@@ -6,7 +6,8 @@
 //! `rush` draws shorter stories in which the backend and the kitchens are restored, and `accounts` checks them. `RUSH_SEEDS=1000` runs more
 //! of these, and `RUSH_FROM=17` begins with another seed.
 //!
-//! `books` counts the figures of a week in two kitchens, and `views` compares the reports, the files and head office with them.
+//! `books` counts the figures of a week in two kitchens, and `views` compares the reports, the files and head office with them. `month`
+//! compares the money that a shop hears of, that the backend exports, and that the kitchens report.
 
 mod accounts;
 mod books;
@@ -15,6 +16,7 @@ mod guests;
 mod happenings;
 mod judge;
 mod losses;
+mod month;
 mod record;
 mod rush;
 mod site;
@@ -25,7 +27,7 @@ mod views;
 #[tokio::test]
 async fn every_order_of_a_week_is_made_once_where_it_can_be_or_ends_with_a_reason() {
     let seed = read_number("WEEK_SEED", 1);
-    let story = story::draw_story(seed);
+    let story = story::draw_story(seed, 7);
     let record = chain::play(&story).await;
     let verdict = judge::judge_week(&story, &record);
     println!("WEEK_SEED={seed}: {} orders, {:?}", story.orders.len(), verdict.counts);
@@ -47,6 +49,17 @@ async fn every_view_of_a_week_equals_an_independent_count() {
         record.escalations
     );
     assert!(record.thrown_away.len() > 20, "too few pizzas were thrown away");
+}
+
+#[tokio::test]
+async fn books_of_a_week_agree_to_the_cent() {
+    month::balance_books(read_number("WEEK_SEED", 1), 7).await;
+}
+
+#[tokio::test]
+#[ignore = "long: make long-books"]
+async fn books_of_a_month_agree_to_the_cent() {
+    month::balance_books(read_number("WEEK_SEED", 1), 29).await;
 }
 
 #[tokio::test]

@@ -29,7 +29,7 @@ pub fn draw_rush(seed: u64) -> Story {
     let starts = chosen.into_iter().map(|at| at - draw_time(&mut rng, 0..2 * MINUTE)).collect();
     let clock_steps = draw_clock_steps(&mut rng, starts, 15 * MINUTE);
     let during = FIRST_ORDER - 2 * MINUTE..LAST_ORDER + 2 * HOUR;
-    Story { seed, shops: SHOPS, during, restores, orders, faults, clock_steps, happenings: Vec::new() }
+    Story { seed, shops: SHOPS, during, restores, orders, faults, clock_steps, ..Story::default() }
 }
 
 fn draw_restore(rng: &mut StdRng) -> Restore {

@@ -7,9 +7,7 @@ use rand::{RngExt, SeedableRng};
 
 use crate::towns::{DAY, HOUR, MINUTE, Point, SHOPS, START};
 
-const ORDERS: usize = 700;
-/// No order is placed after this time, and none is due more than a day later.
-const LAST_ORDER: u64 = START + 7 * DAY;
+const ORDERS_PER_DAY: u64 = 100;
 
 #[derive(Clone, Copy, Debug)]
 pub enum Destination {
@@ -113,6 +111,8 @@ pub struct Story {
     pub orders: Vec<GuestOrder>,
     pub faults: Vec<Fault>,
     pub clock_steps: Vec<ClockStep>,
+    /// True if the shop has a webhook, whose messages then wait in the database.
+    pub has_webhook: bool,
     /// Each has its time, and the index of its kitchen.
     pub happenings: Vec<(u64, usize, Happening)>,
 }
@@ -135,20 +135,24 @@ impl Story {
     }
 }
 
-pub fn draw_story(seed: u64) -> Story {
+/// No order is placed after `days`, and none is due more than a day later.
+pub fn draw_story(seed: u64, days: u64) -> Story {
+    let last_order = START + days * DAY;
     let mut rng = StdRng::seed_from_u64(seed);
-    let mut orders: Vec<GuestOrder> = (0..ORDERS).map(|_| draw_order(&mut rng, None)).collect();
+    let mut orders: Vec<GuestOrder> =
+        (0..days * ORDERS_PER_DAY).map(|_| draw_order(&mut rng, None, last_order)).collect();
     let troubles = [Trouble::Cut, Trouble::OvensOff, Trouble::StockOut].into_iter().cycle();
-    let faults: Vec<Fault> = troubles.take(18).map(|trouble| draw_fault(&mut rng, trouble)).collect();
+    let faults: Vec<Fault> =
+        troubles.take(days as usize * 18 / 7).map(|trouble| draw_fault(&mut rng, trouble, last_order)).collect();
     // A fault proves something only if it meets orders, so some are placed for its time.
     for fault in &faults {
-        orders.extend((0..6).map(|_| draw_order(&mut rng, Some(fault))));
+        orders.extend((0..6).map(|_| draw_order(&mut rng, Some(fault), last_order)));
     }
     orders.sort_by_key(|order| order.placed_at);
     orders.iter_mut().zip(1..).for_each(|(order, n)| order.id = format!("o{n}"));
-    let starts: Vec<u64> = (0..14).map(|_| draw_time(&mut rng, START + HOUR..LAST_ORDER)).collect();
+    let starts: Vec<u64> = (0..14).map(|_| draw_time(&mut rng, START + HOUR..last_order)).collect();
     let clock_steps = draw_clock_steps(&mut rng, starts, 5 * HOUR);
-    Story { seed, shops: SHOPS.len(), during: START..LAST_ORDER + DAY, orders, faults, clock_steps, ..Story::default() }
+    Story { seed, shops: SHOPS.len(), during: START..last_order + DAY, orders, faults, clock_steps, ..Story::default() }
 }
 
 /// Draws steps in both directions, of a minute to a few hours.
@@ -165,20 +169,20 @@ pub fn draw_time(rng: &mut StdRng, range: Range<u64>) -> u64 {
     rng.random_range(range.start / MINUTE..range.end / MINUTE) * MINUTE
 }
 
-fn draw_fault(rng: &mut StdRng, trouble: Trouble) -> Fault {
+fn draw_fault(rng: &mut StdRng, trouble: Trouble, last_order: u64) -> Fault {
     let shop = rng.random_range(0..SHOPS.len());
-    let mut times = std::iter::repeat_with(|| draw_time(rng, START + 6 * HOUR..LAST_ORDER));
+    let mut times = std::iter::repeat_with(|| draw_time(rng, START + 6 * HOUR..last_order));
     let start = times.find(|wall| SHOPS[shop].takes_orders_for_now(*wall)).unwrap();
     Fault { shop, trouble, during: start..start + draw_time(rng, 30 * MINUTE..2 * HOUR) }
 }
 
-fn draw_order(rng: &mut StdRng, fault: Option<&Fault>) -> GuestOrder {
+fn draw_order(rng: &mut StdRng, fault: Option<&Fault>, last_order: u64) -> GuestOrder {
     let shop = fault.map_or_else(|| rng.random_range(0..SHOPS.len()), |fault| fault.shop);
     let (placed_at, ready_at) = match (fault, rng.random_bool(if fault.is_some() { 0.5 } else { 0.25 })) {
         (Some(fault), true) => (fault.during.start - 2 * HOUR, Some(draw_time(rng, fault.during.clone()))),
         (Some(fault), false) => (draw_time(rng, fault.during.clone()), None),
         (None, is_for_later) => {
-            let placed_at = draw_time(rng, START + HOUR..LAST_ORDER);
+            let placed_at = draw_time(rng, START + HOUR..last_order);
             (placed_at, is_for_later.then(|| placed_at + draw_time(rng, HOUR..20 * HOUR)))
         }
     };

@@ -50,7 +50,10 @@ pub async fn compare_views(chain: &Chain<'_>, books: &Books) {
                 [it.pizzas, it.wasted, it.cents],
                 "{id}, {days} days"
             );
-            assert_eq!(figures.punctual_permille, (1_000 * (it.orders - it.late)).checked_div(it.orders));
+            assert_eq!(
+                figures.punctual_permille,
+                (1_000 * (it.orders - it.late) + it.orders / 2).checked_div(it.orders)
+            );
             assert_eq!((&results.figures_since, &results.sales_since), (&None, &None));
         }
     }
