@@ -209,6 +209,10 @@ impl Kitchen {
         match orders {
             Some(orders) => {
                 *tally = Tally::count(&orders, record, &accepted);
+                if tally.lost > 0 {
+                    record.add_hand_packed(&self.client).await;
+                    *tally = Tally::count(&orders, record, &accepted);
+                }
                 if tally.made_twice > 0 {
                     recalled.extend(self.list_recalled().await);
                     tally.made_twice = record.made_twice_except(&(&list_removed_by_staff(&orders) | recalled));

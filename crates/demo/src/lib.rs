@@ -308,7 +308,9 @@ async fn cook_orders(
     };
     waiting::wait_for_orders(args, kitchen, placed.len(), replay.as_mut(), stop).await?;
     let orders = kitchen.client.list_orders("all").await.context("can't list the orders on any node")?;
-    let (record, kills) = (Record::read(&site.record())?, kitchen.kills.lock().await);
+    let mut record = Record::read(&site.record())?;
+    record.add_hand_packed(&kitchen.client).await;
+    let kills = kitchen.kills.lock().await;
     let floor = args.line.as_deref().map(brigade_simulate_cli::floor::read_floor).transpose()?;
     let bound_ms = report::compute_bound_ms(&placed, line, floor, args.speed);
     let mut report = Report::new(&placed, &orders, &record, &kills, began_ms, bound_ms);

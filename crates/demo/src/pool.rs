@@ -302,7 +302,8 @@ async fn compile_report(backend: &Backend, kitchens: &[Member], placed: &[Placed
     let mut tallies = Vec::new();
     for member in kitchens {
         let orders = member.kitchen.client.list_orders("all").await.context("can't list a kitchen's orders")?;
-        let record = Record::read(&member.site.record())?;
+        let mut record = Record::read(&member.site.record())?;
+        record.add_hand_packed(&member.kitchen.client).await;
         let tally = Tally::count(&orders, &record, &[]);
         member.kitchen.losses.lock().report(&tally.lost_orders, &orders, &record);
         tallies.push(tally);

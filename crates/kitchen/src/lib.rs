@@ -50,6 +50,7 @@ pub use leadership::in_charge::InCharge;
 pub use menu::MenuChange;
 pub use message::render_text;
 pub use orders::changes::OrderChange;
+pub use orders::correcting::{Contact, Previous};
 pub use orders::editing::{Edit, Timing};
 pub use orders::numbering::BusinessDay;
 pub use orders::order::{ArchivedOrder, Order, OrderStatus};

@@ -127,6 +127,11 @@ impl Command {
     pub fn since(&self) -> Rules {
         match self {
             Self::ChangeOrder { change: OrderChange::Confirm(_), .. } => Rules::DOUBTS,
+            Self::ChangeOrder { change: OrderChange::Edit(edit), .. }
+                if edit.contact.is_some() || edit.previous.is_some() =>
+            {
+                Rules(12)
+            }
             Self::TakeAssignment(assigned) if assigned.is_restored => Rules::DOUBTS,
             Self::TakeAssignment(assigned) if !assigned.sale.is_empty() || assigned.ready_age_ms.is_some() => {
                 Rules::HEALED_RESTORES

@@ -528,6 +528,9 @@ pub struct ItemReport {
     /// The prices at which the kitchen has sold the items.
     #[serde(default, skip_serializing_if = "Sale::is_empty")]
     pub sale: Sale,
+    /// The destination and the phone number, if the kitchen's staff have corrected them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub handover: Option<Box<brigade_types::handover::Handover>>,
 }
 
 /// An order that the client cancelled.

@@ -46,3 +46,9 @@ impl DayFigures {
         }
     }
 }
+
+/// Returns the share of `part` in the sum of both, rounded to the nearest thousandth. None if both are zero.
+pub fn compute_permille(part: u64, rest: u64) -> Option<u64> {
+    let whole = u128::from(part) + u128::from(rest);
+    (u128::from(part) * 1_000 + whole / 2).checked_div(whole).map(|permille| permille as u64)
+}

@@ -105,3 +105,29 @@ async fn edit_changes_only_the_fields_that_it_names() {
     let order = kitchen.get("/v1/orders/a").await.expect(StatusCode::OK);
     assert_eq!(json!([order["scheduled"], order["note"]]), json!([false, "crisp"]));
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn outdated_hours_and_settings_are_refused_and_simultaneous_commands_lose_nothing() {
+    let kitchen = Kitchen::open(1).await;
+    let version = kitchen.get(PATH).await.expect(StatusCode::OK)["version"].as_str().unwrap().to_owned();
+    let open_on = async |day: &str| {
+        kitchen.put(&format!("{PATH}?version={version}"), json!({ "weekly": { day: ["11:00-22:00"] } })).await
+    };
+    for _ in 0..2 {
+        open_on("mon").await.expect(StatusCode::OK);
+    }
+    open_on("tue").await.problem(412, "version-changed");
+
+    let commands = ["tue", "wed", "thu", "fri"].map(|day| ["hours", "set", day, "12:00-20:00"]);
+    let api = kitchen.url(1, "");
+    futures::future::try_join_all(commands.iter().map(|words| ctl(&api, words))).await.unwrap();
+    assert_eq!(kitchen.get(PATH).await.expect(StatusCode::OK)["hours"]["weekly"].as_object().unwrap().len(), 5);
+
+    let read = kitchen.get("/v1/kitchen/settings").await;
+    let path = format!("/v1/kitchen/settings?version={}", read.header("etag").trim_matches('"'));
+    let mut settings = read.expect(StatusCode::OK);
+    for (remakes, status) in [(7, StatusCode::OK), (7, StatusCode::OK), (8, StatusCode::PRECONDITION_FAILED)] {
+        settings["remakes_max"] = json!(remakes);
+        kitchen.put(&path, settings.clone()).await.expect(status);
+    }
+}

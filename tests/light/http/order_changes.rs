@@ -6,7 +6,7 @@ use reqwest::StatusCode;
 use serde_json::{Value, json};
 
 use crate::http::ctl::ctl;
-use crate::http::support::Kitchen;
+use crate::http::support::{Kitchen, ask};
 
 fn in_days(days: u64) -> String {
     rfc3339(wall_ms() + days * 86_400_000)
@@ -90,4 +90,41 @@ async fn ctl_can_add_replace_and_cancel_pizzas_in_order() {
     assert_eq!(run(&format!("cancel-pizza --yes {number}.2.0")).await["status"], "CANCELLED");
     let audit = kitchen.get("/v1/audit?limit=1").await.expect(StatusCode::OK);
     assert_eq!([&audit["items"][0]["action"], &audit["items"][0]["object"]], ["cancel_pizza", "orders/a"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn correction_changes_only_its_fields_and_never_overwrites_another() {
+    let kitchen = Kitchen::open(1).await;
+    let placed = json!({ "items": ["funghi"], "guest_name": "Ann", "phone": "030 1234", "table": "4" });
+    kitchen.put("/v1/orders/a", placed.clone()).await.expect(StatusCode::CREATED);
+    let edit = async |body: Value| ask(reqwest::Method::PATCH, kitchen.url(1, "/v1/orders/a"), Some(body)).await;
+    let rename =
+        |name: &str| json!({ "contact": { "guest_name": name }, "previous": { "contact": { "guest_name": "Ann" } } });
+    for _ in 0..2 {
+        assert_eq!(edit(rename("Anna")).await.expect(StatusCode::OK)["phone"], "030 1234");
+    }
+    edit(rename("Hanna")).await.problem(409, "order-state");
+    edit(json!({ "note": "new", "previous": { "items": ["margherita"] } })).await.problem(409, "order-state");
+    edit(json!({ "contact": { "phone": "none" } })).await.problem(422, "invalid");
+    edit(json!({ "contact": { "destination": "pickup", "phone": "" } })).await.expect(StatusCode::OK);
+
+    let repeated = kitchen.put("/v1/orders/a", placed).await.expect(StatusCode::OK);
+    let shown = ["guest_name", "destination", "table", "phone", "note"].map(|name| repeated[name].clone());
+    assert_eq!(json!(shown), json!(["Anna", "pickup", null, null, null]));
+    kitchen.post("/v1/orders/a/cancellation", json!({})).await.expect(StatusCode::OK);
+    edit(json!({ "contact": { "guest_name": "Late" } })).await.problem(409, "order-state");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn order_is_refused_at_another_price_but_its_retry_is_not() {
+    let kitchen = Kitchen::open(1).await;
+    let price = |amount: u32| json!({ "amount": amount, "currency": "EUR" });
+    let order = json!({ "items": ["funghi"], "expected_total": price(1_100) });
+    for (amount, id, status) in [(1_100, "a", StatusCode::CREATED), (1_400, "a", StatusCode::OK)] {
+        let mut recipe = kitchen.get("/v1/recipes/funghi").await.expect(StatusCode::OK);
+        recipe["price"] = price(amount);
+        kitchen.put("/v1/recipes/funghi", recipe).await.expect(StatusCode::OK);
+        assert_eq!(kitchen.put(&format!("/v1/orders/{id}"), order.clone()).await.expect(status)["total"], price(1_100));
+    }
+    assert_eq!(kitchen.put("/v1/orders/b", order).await.problem(409, "price-changed")["total"], price(1_400));
 }

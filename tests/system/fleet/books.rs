@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use brigade_testkit::process::{brigade, run};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -94,4 +95,32 @@ async fn shop_export_and_report_agree_to_the_cent() {
         [7 * 700, 1, 0],
         "{totals}"
     );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn shop_from_one_command_hears_of_its_order_and_sees_a_correction() {
+    let _alone = super::ONE_FLEET.lock().await;
+    let scene = Scene::open().await;
+    let database = format!("sqlite://{}", scene.office.path().join("brigade.db").display());
+    let mut command =
+        brigade(&["backend", "--database", &database, "shop", "web", "--webhook", "http://127.0.0.1:9/hook"]);
+    command.env("BRIGADE_BACKEND_WEBHOOKS__ALLOW", "[\"127.0.0.1\"]");
+    let ended = run(command);
+    let lines: BTreeMap<_, _> = ended.stdout.lines().filter_map(|line| line.split_once('=')).collect();
+    assert!(lines.get("BRIGADE_WEBHOOK_SECRET").is_some_and(|it| it.starts_with("whsec_")), "{}", ended.stderr);
+    let shop = Api::new(scene.fleet.backend.url(), lines["BRIGADE_TOKEN"]);
+    let order = json!({ "items": ["margherita"], "guest_name": "Ann", "phone": "030 1234", "destination": "pickup" });
+    shop.send(Method::PUT, "/v1/orders/own", order.clone()).await;
+    scene.backend.send(Method::PUT, "/v1/orders/other", json!({ "items": ["margherita"] })).await;
+    wait_for(&shop, "own", "status", json!("READY")).await;
+
+    let contact = json!({ "guest_name": "Anna", "phone": "030 4321", "table": "4" });
+    scene.kitchen.send(Method::PATCH, "/v1/orders/own", json!({ "contact": contact })).await;
+    wait_for(&shop, "own", "phone", json!("030 4321")).await;
+    let repeated = shop.send(Method::PUT, "/v1/orders/own", order).await;
+    assert_eq!([&repeated["guest_name"], &repeated["destination"]], ["Anna", "table"]);
+    let deliveries = scene.backend.get("/v1/webhooks/web/deliveries").await;
+    let messages = Vec::from_iter(deliveries["items"].as_array().unwrap().iter().map(|it| &it["message"]));
+    assert_eq!(messages[0]["type"], "order.changed");
+    assert!(messages.iter().all(|message| message["data"]["id"] == "own"), "{deliveries}");
 }

@@ -146,6 +146,7 @@ impl FakeKitchen {
             refusal: refusal.map(str::to_owned),
             details: Some(Box::new(details)),
             sale: Default::default(),
+            handover: None,
         });
         self.report_news(News::Order {
             order,

@@ -60,6 +60,9 @@ pub struct HoursView {
     /// The main backend's orders that this change has handed back. They fail unless another kitchen can take them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub orders_returned: Vec<String>,
+    /// Send this with a change, so that it can't overwrite another person's. Only a kitchen gives it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub version: Option<String>,
 }
 
 impl HoursView {
@@ -76,6 +79,7 @@ impl HoursView {
             last_order_at: closes_wall.zip(hours).map(|(wall, h)| rfc3339(wall.saturating_sub(h.last_order_ms))),
             orders_outside: Vec::new(),
             orders_returned: Vec::new(),
+            version: None,
         }
     }
 }

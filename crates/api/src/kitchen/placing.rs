@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use brigade_types::allergens::Conflict;
+use brigade_types::dish::Price;
 use brigade_types::handover::Destination;
 use brigade_types::item::{read_items, read_optional_items};
 use brigade_types::text::{read_line, read_optional_line};
@@ -77,6 +78,9 @@ pub struct NewOrderBody {
     #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
     #[schema(max_length = 40)]
     pub phone: String,
+    /// The total that the guest has been told. The order is refused if it would cost something else.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected_total: Option<Price>,
 }
 
 /// The new items of an order.
@@ -141,6 +145,51 @@ pub struct EditBody {
     /// Make a scheduled order as soon as possible. This has the same effect as null for `ready_at`.
     #[serde(default)]
     pub asap: bool,
+    /// Corrects the order's guest and destination, until the hand-out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub contact: Option<ContactBody>,
+    /// The values that you last saw. The request is refused if one of them has changed since then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub previous: Option<PreviousBody>,
+}
+
+/// An order's guest and destination. Omitted fields stay as they are, and an empty text removes a value.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ContactBody {
+    /// Name of the guest.
+    #[serde(default, deserialize_with = "read_optional_line", skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 100)]
+    pub guest_name: Option<String>,
+    /// The guest's phone number.
+    #[serde(default, deserialize_with = "read_optional_line", skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 40)]
+    pub phone: Option<String>,
+    /// How the order reaches its guest, or null. This field and `table` are replaced together.
+    #[serde(default, deserialize_with = "read_nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Destination>)]
+    pub destination: Option<Option<Destination>>,
+    /// Name or number of the table.
+    #[serde(default, deserialize_with = "read_optional_line", skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 16)]
+    pub table: Option<String>,
+}
+
+/// Values that an order must have. Omitted ones are not compared.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PreviousBody {
+    /// All items, in any order.
+    #[serde(default, deserialize_with = "read_optional_items", skip_serializing_if = "Option::is_none")]
+    #[schema(min_items = 1, max_items = 1_000)]
+    pub items: Option<Vec<Item>>,
+    /// The guest's note.
+    #[serde(default, deserialize_with = "read_optional_line", skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 3_000)]
+    pub note: Option<String>,
+    /// The guest and the destination.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub contact: Option<ContactBody>,
 }
 
 /// Returns the new time of an edit: None to keep it, and `Some(None)` for as soon as possible.

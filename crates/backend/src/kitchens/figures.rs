@@ -94,11 +94,8 @@ fn to_figures(tally: Tally, is_waste_known: bool) -> Figures {
     Figures {
         pizzas_packed: tally.packed,
         pizzas_discarded: tally.discarded,
-        punctual_permille: compute_share(tally.kept, tally.broken),
-        waste_permille: compute_share(tally.discarded, tally.packed).filter(|_| is_waste_known),
+        punctual_permille: brigade_types::figures::compute_permille(tally.kept, tally.broken),
+        waste_permille: brigade_types::figures::compute_permille(tally.discarded, tally.packed)
+            .filter(|_| is_waste_known),
     }
-}
-
-fn compute_share(part: u64, rest: u64) -> Option<u64> {
-    (u128::from(part) * 1_000).checked_div(u128::from(part) + u128::from(rest)).map(|permille| permille as u64)
 }

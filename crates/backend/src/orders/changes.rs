@@ -80,6 +80,9 @@ pub(crate) struct Amendment {
     pub prices: Vec<(Item, Price)>,
     #[serde(skip_serializing_if = "Handover::is_empty")]
     pub handover: Handover,
+    /// True if the kitchen's staff have corrected the handover.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_handover_corrected: bool,
     /// True once the guest has been erased on request.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_erased: bool,

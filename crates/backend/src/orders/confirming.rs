@@ -100,6 +100,12 @@ pub(crate) async fn record_items(
         row.protect_staff_note(&details.note);
     }
     let is_edited = report.details.as_deref().is_some_and(|details| apply_details(&mut row, details, wall));
+    let corrected = report.handover.as_deref().filter(|new| new.check().is_ok() && **new != row.amendment.handover);
+    if let Some(handover) = corrected {
+        row.amendment.handover = handover.clone();
+        row.amendment.is_handover_corrected = true;
+    }
+    let is_edited = is_edited || corrected.is_some();
     let what = match &refusal {
         Some(why) => format!("{kitchen} refused to change the order: {why}"),
         None if is_edited || (row.has_allergy() && are_same_items(&row.body.items, &report.items)) => {

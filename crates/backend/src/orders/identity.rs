@@ -59,6 +59,7 @@ fn find_difference(row: &OrderRow, retry: &NewOrder, age_ms: u64) -> Option<&'st
     let tickets = (row.body.ticket(), retry.ticket());
     let Amendment { placed, placed_details, handover, .. } = &row.amendment;
     let retry_handover = retry.to_handover();
+    let handover = if row.amendment.is_handover_corrected { &retry_handover } else { handover };
     let again = extract_content(retry, &tickets.1, &retry_handover);
     extract_content(&row.body, &tickets.0, handover)
         .find_difference(again, placed.as_deref(), placed_details.as_ref(), age_ms)

@@ -37,6 +37,7 @@ async fn answer_change(line: &mut Line, answered: u64, item: &str, refusal: Opti
         answered,
         refusal: refusal.map(str::to_owned),
         details: None,
+        handover: None,
     });
     line.kitchen.report_news(News::Order {
         order: id("o1"),

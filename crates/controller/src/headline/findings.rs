@@ -87,7 +87,7 @@ impl Facts {
         explanation.map_or(first, |[cause, _]| cause)
     }
 
-    fn list_warnings(&self) -> [Option<Finding>; 8] {
+    fn list_warnings(&self) -> [Option<Finding>; 9] {
         let when = |holds: bool, cause, key| holds.then(|| Finding::warn(cause, Message::new(key)));
         let out = &self.devices_out;
         let slower = Message::new("headline.slower").with("count", out.len()).with("devices", join(out));
@@ -100,10 +100,14 @@ impl Facts {
             messages: [question].into_iter().chain(&self.reminder).cloned().collect(),
             ..Finding::warn("question", question.clone())
         };
+        // It ends by itself, so no alert needs it.
+        let clearing =
+            when(self.is_clearing, "clearing", "headline.clearing").map(|it| Finding { parts: Vec::new(), ..it });
         let name_disk = |node: &NodeId| (*node, Message::new("headline.disk").with("node", node));
         [
             Finding::warn_of_nodes("disk", self.replica.low_disks.iter().map(name_disk).collect()),
             self.question.as_ref().map(ask),
+            clearing.filter(|_| !self.awaits_all_clear),
             when(self.is_new, "setup", "headline.setting_up"),
             when(self.replica.is_leader_slow, "slow_nodes", "headline.slow_control"),
             (!out.is_empty()).then(|| Finding::warn("device", slower).split(out)),

@@ -103,6 +103,8 @@ struct Facts {
     is_new: bool,
     /// True if such a kitchen has no dishes.
     is_menu_empty: bool,
+    /// True if each stalled stage has a device that is carrying out a task, such as throwing a pizza away.
+    is_clearing: bool,
     is_draining: bool,
     /// Says why no labels are printed.
     printer: Option<Message>,
@@ -243,6 +245,11 @@ fn is_stalled(kitchen: &Kitchen, action: Action) -> bool {
     !kitchen.devices().any(|device| is_working(device, kitchen) && device.facts.can(action))
 }
 
+/// Every task has a time limit, so this can't hide a stall for long.
+fn is_clearing(kitchen: &Kitchen, action: Action) -> bool {
+    kitchen.devices().any(|device| device.facts.can(action) && device.is_clearing_up() && !kitchen.is_held(&device.id))
+}
+
 fn find_next_order(forecasts: &Forecasts, kitchen: &Kitchen, now: Millis) -> Option<u64> {
     let mut orders: Vec<_> = kitchen.active_orders().filter(|order| order.status == OrderStatus::InProgress).collect();
     orders.sort_unstable_by_key(|order| order.number);
@@ -287,6 +294,7 @@ impl Facts {
         let waiting = incident.filter(|incident| kitchen.measure_urgency(incident, now) > Urgency::New);
         // An alarm about a guest is urgent from its start, and has not waited yet.
         let waiting = waiting.filter(|incident| now.saturating_sub(incident.raised_at) >= 60_000);
+        let stalled: Vec<Action> = STAGES.into_iter().filter(|action| is_stalled(kitchen, *action)).collect();
         let nodes = kitchen.enrolment().members().filter(|member| !member.is_pending);
         let (nodes, boxes) =
             nodes.fold((0, 0), |(nodes, boxes), member| (nodes + 1, boxes + usize::from(!member.is_witness())));
@@ -304,7 +312,8 @@ impl Facts {
             vital_questions: [arm, describe_first(endangers_guest), all_clear].into_iter().flatten().collect(),
             is_out_of_order: kitchen.status().state == KitchenState::OutOfOrder,
             ovens_in_use: name(&|d| d.facts.can(Action::Bake) && d.lanes.values().any(|lane| !lane.is_free())),
-            stalled: STAGES.into_iter().filter(|action| is_stalled(kitchen, *action)).collect(),
+            is_clearing: !stalled.is_empty() && stalled.iter().all(|action| is_clearing(kitchen, *action)),
+            stalled,
             is_preheating: kitchen
                 .devices()
                 .any(|device| device.preheating_since.is_some() && device.quarantine.is_none()),
@@ -334,6 +343,7 @@ impl Facts {
         self.replica.control = Control::DevicesOff;
         self.printer = None;
         self.stalled.clear();
+        self.is_clearing = false;
         self.devices_out.clear();
         (self.are_devices_silent, self.is_draining, self.is_out_of_order) = (false, false, false);
     }
@@ -454,6 +464,7 @@ impl Facts {
     fn describe_stall(&self) -> Option<Message> {
         Some(match self.stalled.first() {
             Some(_) if self.awaits_all_clear && self.stalled != [Action::Bake] => Message::new("headline.no_all_clear"),
+            Some(_) if self.is_clearing => return None,
             Some(_) if self.stalled == STAGES => Message::new("headline.no_device"),
             Some(Action::Bake) if self.is_preheating => Message::new("headline.preheating"),
             Some(stage) => Message::new(&format!("headline.no_{}", stage.as_str())),

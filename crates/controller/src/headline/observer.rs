@@ -122,7 +122,7 @@ impl Observer {
             control: self.control,
             is_leader_sidelined: leader.is_some_and(|leader| node.sideline_of(leader).is_some()),
             node_in_maintenance: nodes.find(|id| node.sideline_of(*id) == Some(Sideline::Maintenance)),
-            are_ovens_unattended: self.unattended.update(!is_attended, now).exceeds(outage_ms, now),
+            are_ovens_unattended: false,
             low_disks: diagnoses.iter().filter(|(_, it)| it.is_disk_low).map(|(id, _)| *id).collect(),
             stuck_stage: leader.and_then(|leader| diagnoses.get_mut(&leader)?.stuck_stage.take()),
             defects: self.observe_defects(node, diagnoses, now),
@@ -145,7 +145,10 @@ impl Observer {
         let is_refuted =
             self.control == Control::Obeyed && !is_cut_off && !facts.is_halted && !node.kitchen().cluster().has_yielded;
         // Two leaders need longer than `outage_ms` to fail.
-        ReplicaFacts { is_control_lost: is_commit_failing || (onset.exceeds(outage_ms, now) && !is_refuted), ..facts }
+        let is_control_lost = is_commit_failing || (onset.exceeds(outage_ms, now) && !is_refuted);
+        // The robots need a moment to return after an outage, so its time does not count.
+        let unattended = self.unattended.update(!is_attended && !is_control_lost, now);
+        ReplicaFacts { is_control_lost, are_ovens_unattended: unattended.exceeds(outage_ms, now), ..facts }
     }
 
     /// Returns true if this replica has no contact with a majority in `term`. Raft keeps naming the last leader of such a term.

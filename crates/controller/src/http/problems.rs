@@ -106,8 +106,10 @@ problems! {
     QuorumAtRisk = 409 "quorum-at-risk" "Quorum at risk",
     /// The requested events are no longer stored. Only events after the log index in `floor` are available.
     EventsGone = 410 "events-gone" "Events no longer available",
-    /// The menu has changed since the caller read it.
+    /// The document has changed since the caller read it.
     VersionChanged = 412 "version-changed" "Version has changed",
+    /// The order would cost something other than its `expected_total`.
+    PriceChanged = 409 "price-changed" "Price has changed",
     /// The request body exceeds the size limit.
     TooLarge = 413 "too-large" "Request body too large",
     /// The `Content-Type` header is not `application/json`.

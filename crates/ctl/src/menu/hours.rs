@@ -67,21 +67,28 @@ pub async fn run(session: &Session, hours: Hours, out: Out<'_>) -> Result<(), Fa
     session.print(out, &answer, describe)
 }
 
-/// Edits the present hours. A kitchen without hours starts from being open all day, so that setting one day closes no other.
-async fn change(session: &Session, edit: impl FnOnce(&mut Value)) -> Result<Value, Failure> {
-    let view: HoursView = parse(&session.client.get(PATH).await?)?;
-    let weekly = WEEKDAYS.map(|day| (day.to_owned(), vec![ALL_DAY.to_owned()])).into();
-    let mut hours = json!(view.hours.unwrap_or(Extensible::Known(HoursBody { weekly, ..HoursBody::default() })));
-    edit(&mut hours);
-    session.client.send(Method::PUT, PATH, hours).await
+/// Edits the present hours, and starts again if someone else changes them meanwhile. A kitchen without hours starts from being open all
+/// day, so that setting one day closes no other.
+async fn change(session: &Session, edit: impl Fn(&mut Value)) -> Result<Value, Failure> {
+    loop {
+        let view: HoursView = parse(&session.client.get(PATH).await?)?;
+        let weekly = WEEKDAYS.map(|day| (day.to_owned(), vec![ALL_DAY.to_owned()])).into();
+        let mut hours = json!(view.hours.unwrap_or(Extensible::Known(HoursBody { weekly, ..HoursBody::default() })));
+        edit(&mut hours);
+        let query = view.version.map(|version| format!("?version={version}")).unwrap_or_default();
+        match session.client.send(Method::PUT, &format!("{PATH}{query}"), hours).await {
+            Err(Failure::Refused(refused)) if refused.word == "version-changed" => {}
+            result => return result,
+        }
+    }
 }
 
 impl Day {
-    fn apply_to(self, hours: &mut Value) {
+    fn apply_to(&self, hours: &mut Value) {
         let (periods, warnings) = read_periods(&self.periods);
         warnings.iter().for_each(|warning| eprintln!("Warning: {}", text(warning)));
         if self.days.starts_with(|c: char| c.is_ascii_digit()) {
-            hours["exceptions"][self.days] = json!(periods);
+            hours["exceptions"][&self.days] = json!(periods);
             return;
         }
         for day in read_weekdays(&self.days) {

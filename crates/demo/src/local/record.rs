@@ -10,6 +10,8 @@ use anyhow::{Context, Result};
 use brigade_history::DeviceFact;
 use brigade_kitchen::PizzaId;
 
+const STAFF: &str = "staff";
+
 #[derive(Debug, Default)]
 pub struct Record(Vec<DeviceFact>);
 
@@ -34,6 +36,22 @@ impl Record {
         // Keep only facts about pizzas. Most other facts are lease renewals, which would accumulate for as long as the demo runs.
         self.0.extend(Self::of(&String::from_utf8_lossy(&bytes)).0.into_iter().filter(|fact| fact.pizza.is_some()));
         Ok(offset + bytes.len() as u64)
+    }
+
+    /// Adds the pizzas that staff say they have packed, because no device records that.
+    pub(crate) async fn add_hand_packed(&mut self, client: &super::Client) {
+        let answered = client.get("/v1/incidents?open=false").await.unwrap_or_default();
+        for incident in answered["items"].as_array().into_iter().flatten() {
+            let is_packed = incident["kind"] == "pizza_taken_out" && incident["answer"]["decision"] == "good";
+            let is_known = self
+                .0
+                .iter()
+                .any(|fact| fact.device == STAFF && incident["pizza"] == fact.pizza.as_deref().unwrap_or_default());
+            if is_packed && !is_known {
+                let fact = serde_json::json!({ "device": STAFF, "event": "packed", "pizza": incident["pizza"] });
+                self.0.extend(serde_json::from_value(fact).ok());
+            }
+        }
     }
 
     pub(crate) fn facts(&self) -> &[DeviceFact] {

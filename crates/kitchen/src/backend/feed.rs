@@ -64,6 +64,9 @@ pub enum News {
         /// The price of each different item. Since rules version 12.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         prices: Vec<(crate::Item, crate::dish::Price)>,
+        /// The destination and the phone number, if they have been corrected. Since rules version 12.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        handover: Option<Box<crate::handover::Handover>>,
     },
     /// The kitchen is about to start a backend order. It will not start the order until the backend has acknowledged this notification.
     Starting { order: OrderId, assignment: u64 },

@@ -378,6 +378,12 @@ impl Device {
             && matches!(self.recovery, Recovery::Ready | Recovery::Trial | Recovery::SelfTest(_))
     }
 
+    /// Returns true if a robot is carrying out a task, and needs no person before it can take new work.
+    pub fn is_clearing_up(&self) -> bool {
+        let is_busy = self.lanes.values().any(|lane| !lane.busy.is_empty());
+        is_busy && !self.facts.can(crate::Action::Bake) && Self { recovery: Recovery::Ready, ..self.clone() }.is_up()
+    }
+
     /// Returns true if the device can be given new work under this epoch.
     pub(crate) fn may_work(&self, epoch: Epoch) -> bool {
         let trial_running = || self.lanes.values().any(|lane| !lane.busy.is_empty());

@@ -40,6 +40,8 @@ pub(crate) enum Denial {
 pub(crate) enum Hint {
     #[error("its items differ from previous_items, so read the order again")]
     StaleItems,
+    #[error("it differs from previous, so read the order again")]
+    StaleValues,
     #[error("pizza {pizza} has been started, so keep its item or cancel that pizza")]
     PizzaStarted { pizza: PizzaId },
     #[error("it has been changed too often, so place a new order")]

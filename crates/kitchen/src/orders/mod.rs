@@ -16,8 +16,8 @@ pub use archive::{guests, status_index};
 pub(crate) use cooking::standstill;
 pub use cooking::{outage, stranded};
 pub use counter::{printing, sides};
-pub(crate) use intake::editing;
 pub use intake::{changes, numbering};
+pub(crate) use intake::{correcting, editing};
 
 // Entry points for other folders.
 pub(crate) use archive::retention::apply_retention_limits;

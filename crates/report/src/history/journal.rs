@@ -60,6 +60,7 @@ pub(crate) fn group_by_order<'a>(notes: impl Iterator<Item = &'a Note>) -> BTree
 }
 
 /// The states of the devices, each with the time for which it lasted.
+#[derive(Default)]
 pub(crate) struct States(Vec<(Range<u64>, Availability)>);
 
 impl States {

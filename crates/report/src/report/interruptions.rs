@@ -68,7 +68,36 @@ pub(crate) fn list_breaks(notes: &[(u64, &Note)], states: &States) -> Vec<Break>
         }
     }
     breaks.sort_by_key(|it| it.span.start);
+    breaks.iter_mut().for_each(|it| name_missing_majority(it, notes));
+    breaks.dedup_by(|later, earlier| absorb_aftermath(earlier, later));
     breaks
+}
+
+/// Without a majority, the log has a gap until a node takes charge. A fault of the brokers or the devices would be in the log.
+fn name_missing_majority(it: &mut Break, notes: &[(u64, &Note)]) {
+    let is_long = it.is_pause() && ["standstill", "failover"].contains(&it.kind) && measure(&it.span) > FAILOVER_MS;
+    let find_node = |&(wall, note): &(u64, &Note)| match note {
+        Note::TookCharge { node, last_wall, .. } => {
+            let is_gap = *last_wall <= it.span.start + LAG_MS && wall.abs_diff(it.span.end) <= FAILOVER_MS;
+            is_gap.then_some(*node)
+        }
+        _ => None,
+    };
+    if let Some(node) = notes.iter().filter(|_| is_long).find_map(find_node) {
+        it.message = Message::new("interruption.no_majority").with("node", node);
+    }
+}
+
+/// Counts the devices' return and further elections as part of the outage that they follow. Returns true if `later` is such a part.
+fn absorb_aftermath(outage: &mut Break, later: &Break) -> bool {
+    let is_part = outage.kind == "outage"
+        && !later.message.key.ends_with(".hold")
+        && later.span.start <= outage.span.end + LAG_MS
+        && later.span.end <= outage.span.end + AFTERMATH_MS;
+    if is_part {
+        outage.span.end = outage.span.end.max(later.span.end);
+    }
+    is_part
 }
 
 /// Adds a time without leases. The log's view of the same event gives way to it, so that the event is listed once.
@@ -173,6 +202,28 @@ mod tests {
         let mut breaks = logged.iter().cloned().map(build).collect();
         standstills.iter().for_each(|span| add_standstill(&mut breaks, span.clone()));
         breaks.into_iter().map(|it| (it.kind, it.span)).collect()
+    }
+
+    #[test]
+    fn power_cut_is_listed_once_and_missing_majority_is_named() {
+        let take_charge =
+            |last_wall, is_outage| Note::TookCharge { node: 1, last_wall, is_outage, predecessor: Some(1) };
+        let notes = [
+            (40_000, take_charge(10_000, true)),
+            (42_000, take_charge(40_500, true)),
+            (130_000, take_charge(100_000, false)),
+            (130_500, Note::Standstill { from_wall: 100_200, to_wall: 130_200 }),
+            (230_000, Note::Standstill { from_wall: 200_000, to_wall: 229_000 }),
+        ];
+        let notes: Vec<_> = notes.iter().map(|(wall, note)| (*wall, note)).collect();
+        let found = list_breaks(&notes, &States::default());
+        let found: Vec<_> = found.iter().map(|it| (it.message.key.as_str(), it.span.end)).collect();
+        let wanted = [
+            ("interruption.outage", 42_000),
+            ("interruption.no_majority", 130_200),
+            ("interruption.standstill", 229_000),
+        ];
+        assert_eq!(found, wanted);
     }
 
     #[test]

@@ -100,6 +100,6 @@ fn sum_up(orders: &[Closed], volume: ReportVolume, sales: &Sales<'_>) -> ReportT
         lateness_p90_ms: lateness(90),
         ready_mean_ms: compute_mean(orders.iter().filter_map(Closed::find_ready_ms)),
         wasted_pizzas: volume.wasted_pizzas,
-        waste_permille: (volume.wasted_pizzas * 1_000).checked_div(volume.wasted_pizzas + volume.pizzas),
+        waste_permille: brigade_kitchen::figures::compute_permille(volume.wasted_pizzas, volume.pizzas),
     })
 }

@@ -135,7 +135,8 @@ impl Context {
     fn list_changes<'a>(&'a self, of: &'a Order) -> impl Iterator<Item = Entry> {
         self.notes.iter().filter_map(|(wall, note)| match note {
             Note::Amended { order, actor } if *order == of.id => {
-                let key = if actor.is_empty() { "timeline.changed" } else { "timeline.changed_by" };
+                // A kitchen without tokens calls every caller "api".
+                let key = if actor.is_empty() || actor == "api" { "timeline.changed" } else { "timeline.changed_by" };
                 Some(Entry::new("order", wall, Message::new(key).with("actor", actor)))
             }
             _ => None,

@@ -25,7 +25,7 @@ use crate::http::state::peers::{addresses, host_of};
 const METHODS: HeaderValue = HeaderValue::from_static("GET, POST, PUT, PATCH, DELETE");
 const HEADERS: HeaderValue = HeaderValue::from_static("authorization, content-type, brigade-actor");
 const EXPOSED: HeaderValue =
-    HeaderValue::from_static("brigade-index, brigade-node, brigade-leader, brigade-pages, date");
+    HeaderValue::from_static("brigade-index, brigade-node, brigade-leader, brigade-pages, date, etag");
 /// How long browsers may cache a preflight response, in seconds.
 const MAX_AGE: HeaderValue = HeaderValue::from_static("600");
 

@@ -118,7 +118,18 @@ fn outcome(outcome: &FeedOutcome) -> Outcome {
             daily_number: Some(*daily_number).filter(|number| *number > 0),
             reopened: *is_reopened,
         },
-        KitchenNews::Items { order, assignment, status, items, answered, refusal, details, prices, allergy: _ } => {
+        KitchenNews::Items {
+            order,
+            assignment,
+            status,
+            items,
+            answered,
+            refusal,
+            details,
+            prices,
+            handover,
+            allergy: _,
+        } => {
             let refusal = refusal.as_deref().map(brigade_kitchen::render_text);
             let change = Some(ItemReport {
                 items: items.clone(),
@@ -126,6 +137,7 @@ fn outcome(outcome: &FeedOutcome) -> Outcome {
                 refusal,
                 details: details.clone(),
                 sale: Sale::new(prices, None),
+                handover: handover.clone(),
             });
             News::Order {
                 order: to_backend_id(order),

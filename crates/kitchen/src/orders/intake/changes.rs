@@ -67,6 +67,9 @@ pub struct Changes {
     /// True if the note of a backend's order was last edited in the kitchen.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub is_note_local: bool,
+    /// True if the destination or the phone number has been corrected in the kitchen.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub is_handover_corrected: bool,
 }
 
 impl Order {
@@ -181,6 +184,7 @@ pub(in crate::orders) fn report_items(kitchen: &mut Kitchen, order: &Order, refu
             refusal,
             details,
             allergy: Box::new(order.allergy.clone()),
+            handover: order.changes.is_handover_corrected.then(|| Box::new(order.handover.clone())),
             prices: if kitchen.rules().keeps_books() { kitchen.list_prices(order) } else { Vec::new() },
         };
         kitchen.feed.push(news, &kitchen.clock);

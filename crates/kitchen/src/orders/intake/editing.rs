@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use brigade_types::booking;
 
 use super::changes::{self, refuse};
+use super::correcting::{self, Contact, Previous};
 use super::{later, opening, placing};
 use crate::dish::RESERVE_AHEAD_MS;
 use crate::message::{Denial, Ending, Hint};
@@ -34,6 +35,10 @@ pub struct Edit {
     /// For each of `items`, the allergens that its guest avoids.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub avoid_by_item: Vec<crate::dish::Allergens>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub contact: Option<Box<Contact>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub previous: Option<Box<Previous>>,
 }
 
 /// The time of an order. The fields have the same meaning as in `NewOrder`.
@@ -58,8 +63,10 @@ pub(super) fn edit_locally(
     edit: &Edit,
     archive: &dyn Archive,
 ) -> Result<Reply, Denial> {
+    correcting::check_correction(order, edit)?;
     allergies::check_edit(kitchen, order, edit)?;
     let reply = edit_order(kitchen, order, edit, Source::Local, archive)?;
+    let is_corrected = edit.contact.as_ref().is_some_and(|new| correcting::correct_order(kitchen, order, new, archive));
     let restated =
         Some(allergies::restate_allergy(order, edit)).filter(|new| new.exemptions != order.allergy.exemptions);
     let mut added = restated.unwrap_or_else(|| edit.allergy.clone());
@@ -67,7 +74,7 @@ pub(super) fn edit_locally(
     let is_added = allergies::add_allergy(kitchen, &order.id, &added, archive);
     let record = |word| allergies::record_consent(kitchen, &order.id, (word, &edit.shown_conflicts), archive);
     let is_accepted = edit.consent.as_ref().is_some_and(record);
-    Ok(if is_added || is_accepted { Reply::Done } else { reply })
+    Ok(if is_added || is_accepted || is_corrected { Reply::Done } else { reply })
 }
 
 /// Applies everything but the edit's allergy.

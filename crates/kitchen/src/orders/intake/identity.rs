@@ -100,6 +100,7 @@ fn find_difference(known: &Order, new: &NewOrder, age_ms: Millis) -> Option<&'st
     }
     let Order { note, priority, ticket, ready_wall, handover, changes, .. } = known;
     let items = &known.list_items();
+    let handover = if changes.is_handover_corrected { &new.handover } else { handover };
     let content = OrderContent { items, note, priority: *priority, ticket, ready_wall: *ready_wall, handover };
     let NewOrder { items, note, priority, ticket, ready_wall, handover, .. } = new;
     let retry = OrderContent { items, note, priority: *priority, ticket, ready_wall: *ready_wall, handover };

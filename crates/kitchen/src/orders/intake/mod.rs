@@ -4,6 +4,7 @@ pub(super) mod announcing;
 pub(super) mod cancelling;
 pub mod changes;
 pub(super) mod closing;
+pub(crate) mod correcting;
 pub(super) mod days;
 pub(crate) mod editing;
 pub(super) mod handing_out;

@@ -27,7 +27,7 @@ const PART_BYTES: usize = 56 << 10;
 /// Number of removed recipes in one log entry.
 const REMOVALS_MAX: usize = 1_000;
 
-/// Menus are saved one at a time, because the kitchen keeps only one draft.
+/// Documents are saved one at a time, because the kitchen keeps only one draft of a menu, and a version must hold until its save.
 pub(super) static SAVING: Mutex<()> = Mutex::const_new(());
 
 pub(crate) fn routes<const IS_DESCRIBED: bool>() -> OpenApiRouter<Api> {

@@ -4,12 +4,14 @@ use axum::extract::State;
 
 use brigade_api::hours::{HoursBody, HoursView};
 use brigade_host::clock::wall_ms;
+use brigade_kitchen::hours::Hours;
 use brigade_kitchen::{Command, Kitchen, OrderId};
 
+use super::versions::{Precondition, name_version};
 use crate::http::access::Caller;
 use crate::http::answer::Answer;
 use crate::http::extract::{Json, MaybeJson, Plain, Query};
-use crate::http::problems::Problem;
+use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
 
@@ -44,15 +46,19 @@ pub(crate) async fn show(
     path = "/v1/kitchen/hours",
     operation_id = "put_hours",
     tag = "kitchen",
+    params(Precondition),
     request_body = HoursBody,
     responses((status = 200, body = HoursView)),
+    extensions(("x-problems" = json!([Kind::VersionChanged]))),
 )]
 pub(crate) async fn put(
     State(api): State<Api>,
     requester: Requester,
+    Query(precondition): Query<Precondition>,
     Json(body): Json<HoursBody>,
 ) -> Result<Answer<HoursView>, Problem> {
     let hours = body.to_hours(api.read_stored().site.tabulate_zone(wall_ms()))?;
+    let _saving = precondition.check(&api, read_version, &name_hours(Some(&hours))).await?;
     let mut unstarted: Vec<OrderId> = api.node().with_kitchen(|kitchen| {
         kitchen
             .orders()
@@ -73,19 +79,32 @@ pub(crate) async fn put(
     path = "/v1/kitchen/hours",
     operation_id = "remove_hours",
     tag = "kitchen",
+    params(Precondition),
     request_body = Option<Word>,
     responses((status = 200, body = HoursView)),
+    extensions(("x-problems" = json!([Kind::VersionChanged]))),
 )]
 pub(crate) async fn remove(
     State(api): State<Api>,
     requester: Requester,
+    Query(precondition): Query<Precondition>,
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<Answer<HoursView>, Problem> {
+    let _saving = precondition.check(&api, read_version, &name_hours(None)).await?;
     api.write(requester.audit_context(&said)?, Command::PutHours { hours: None }).await?;
     Ok(api.read_now(|kitchen, _| describe(kitchen)))
 }
 
 fn describe(kitchen: &Kitchen) -> HoursView {
     let orders_outside = kitchen.list_orders_outside_hours().map(|order| order.id.to_string()).collect();
-    HoursView { orders_outside, ..HoursView::of(kitchen.hours(), wall_ms()) }
+    HoursView { orders_outside, version: Some(read_version(kitchen)), ..HoursView::of(kitchen.hours(), wall_ms()) }
+}
+
+fn read_version(kitchen: &Kitchen) -> String {
+    name_hours(kitchen.hours())
+}
+
+/// The time zone's table is left out, because the kitchen renews it by itself.
+fn name_hours(hours: Option<&Hours>) -> String {
+    name_version(&hours.map(HoursBody::from))
 }

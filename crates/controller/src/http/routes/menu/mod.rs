@@ -5,6 +5,7 @@ pub(crate) mod document;
 pub(crate) mod hours;
 pub(crate) mod ingredients;
 pub(crate) mod recipes;
+mod versions;
 
 use axum::extract::State;
 

@@ -1,13 +1,16 @@
 //! Handlers for recipes and kitchen settings. A PUT request replaces the whole recipe or all settings.
 
 use axum::extract::{Request, State};
+use axum::http::header::ETAG;
+use axum::response::{IntoResponse, Response};
 
 use brigade_kitchen::dish::{clean_titles, complete_side};
-use brigade_kitchen::{AuditContext, Command, RecipeId, Reply};
+use brigade_kitchen::{AuditContext, Command, Kitchen, RecipeId, Reply};
 use brigade_menu::{Coverage, DISHES_MAX};
 use brigade_protocol::Id as IdText;
 use brigade_web::extract;
 
+use super::versions::{Precondition, name_version};
 use crate::http::answer::Answer;
 use crate::http::extract::{Id, Json, Plain, Query};
 use crate::http::problems::{Kind, Problem};
@@ -134,10 +137,11 @@ pub(crate) async fn put(
     operation_id = "show_settings",
     tag = "menu",
     params(Plain),
-    responses((status = 200, body = AllSettings)),
+    responses((status = 200, body = AllSettings, headers(("etag" = String, description = "The version, for a change.")))),
 )]
-pub(crate) async fn settings(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answer<AllSettings>, Problem> {
-    api.read(q.consistency, |kitchen, _| kitchen.settings().into()).await
+pub(crate) async fn settings(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Response, Problem> {
+    let answer = api.read(q.consistency, |kitchen, _| AllSettings::from(kitchen.settings())).await?;
+    Ok(([(ETAG, format!("\"{}\"", name_version(&answer.body)))], answer).into_response())
 }
 
 /// `PUT /v1/kitchen/settings`: replaces all settings of the kitchen.
@@ -148,15 +152,19 @@ pub(crate) async fn settings(State(api): State<Api>, Query(q): Query<Plain>) -> 
     path = "/v1/kitchen/settings",
     operation_id = "put_settings",
     tag = "menu",
+    params(Precondition),
     request_body = AllSettings,
     responses((status = 200, body = AllSettings)),
-    extensions(("x-problems" = json!([Kind::UnknownDevice, Kind::RulesTooOld]))),
+    extensions(("x-problems" = json!([Kind::UnknownDevice, Kind::RulesTooOld, Kind::VersionChanged]))),
 )]
 pub(crate) async fn configure(
     State(api): State<Api>,
     requester: Requester,
+    Query(precondition): Query<Precondition>,
     Json(body): Json<AllSettings>,
 ) -> Result<Answer<AllSettings>, Problem> {
+    let read_version = |kitchen: &Kitchen| name_version(&AllSettings::from(kitchen.settings()));
+    let _saving = precondition.check(&api, read_version, &name_version(&body)).await?;
     let before = api.node().with_kitchen(|kitchen| kitchen.settings().clone());
     let settings = body.replace(&before);
     // A misspelt name would have no effect.

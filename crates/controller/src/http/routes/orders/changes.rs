@@ -3,9 +3,10 @@
 use axum::extract::State;
 
 use brigade_api::allergy::{Avoided, check_fields};
-use brigade_api::kitchen::placing::{EditBody, ItemsBody, choose_time};
+use brigade_api::kitchen::placing::{ContactBody, EditBody, ItemsBody, choose_time};
 use brigade_kitchen::allergens::Allergy;
-use brigade_kitchen::{AuditContext, Command, Edit, OrderChange, OrderId, PizzaId, Timing};
+use brigade_kitchen::handover::Handover;
+use brigade_kitchen::{AuditContext, Command, Contact, Edit, OrderChange, OrderId, PizzaId, Previous, Ticket, Timing};
 use brigade_protocol::Id as IdText;
 
 use super::check_items;
@@ -19,10 +20,10 @@ use crate::http::routes::menu::allergies::sign_consent;
 use crate::http::state::Api;
 use crate::http::views::order::{OrderView, describe_open_order};
 
-/// `PATCH /v1/orders/{id}`: edits the time, the note or the items of an order, or adds an allergy.
+/// `PATCH /v1/orders/{id}`: edits the time, the note, the guest or the items of an order, or adds an allergy.
 ///
-/// The time can be edited until the first pizza is started, and the note and the allergy until the hand-out. If any part is refused,
-/// nothing changes.
+/// The time can be edited until the first pizza is started, and the note, the guest and the allergy until the hand-out. If any part is
+/// refused, nothing changes.
 #[utoipa::path(
     patch,
     path = "/v1/orders/{id}",
@@ -32,7 +33,7 @@ use crate::http::views::order::{OrderView, describe_open_order};
     request_body = EditBody,
     responses((status = 200, body = OrderView, description = "The order now matches the request.")),
     extensions(("x-problems" = json!([
-        Kind::UnknownOrder, Kind::OrderState, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::KitchenClosed,
+        Kind::UnknownOrder, Kind::OrderState, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::KitchenClosed, Kind::RulesTooOld,
         Kind::CapacityExceeded, Kind::KitchenDraining, Kind::TimeLimit, Kind::Storage, Kind::AllergenConflict,
     ]))),
 )]
@@ -64,9 +65,31 @@ pub(crate) async fn edit(
         asked.change = "allergy added".to_owned();
     }
     let consent = (body.accept_allergen_conflicts || !shown_conflicts.is_empty()).then(|| sign_consent(&asked));
+    let contact = body.contact.map(read_contact).transpose()?.map(Box::new);
+    let previous = match body.previous {
+        Some(seen) => {
+            seen.items.as_deref().map_or(Ok(()), |items| check_items(items, ""))?;
+            let contact = read_contact(seen.contact.unwrap_or_default())?;
+            Some(Box::new(Previous { items: seen.items, note: seen.note, contact }))
+        }
+        None => None,
+    };
     let edit =
-        OrderChange::Edit(Edit { items, note, ticket: None, time, allergy, consent, shown_conflicts, avoid_by_item });
-    change(&api, asked, id, edit).await.map_err(|problem| problem.warn_of_lost_allergy(is_mixed))
+        Edit { items, note, ticket: None, time, allergy, consent, shown_conflicts, avoid_by_item, contact, previous };
+    change(&api, asked, id, OrderChange::Edit(edit)).await.map_err(|problem| problem.warn_of_lost_allergy(is_mixed))
+}
+
+fn read_contact(ContactBody { guest_name, phone, destination, table }: ContactBody) -> Result<Contact, Problem> {
+    let [own_table, own_phone] = [&table, &phone].map(|text| text.as_deref().unwrap_or_default());
+    let handover = Handover::new(destination.flatten(), own_table, own_phone);
+    let ticket = Ticket { guest_name: guest_name.clone().unwrap_or_default().into(), ..Ticket::default() };
+    ticket.check().and_then(|()| handover.check()).map_err(|why| Problem::new(Kind::Invalid, why))?;
+    Ok(Contact {
+        guest_name: guest_name.map(|_| ticket.guest_name),
+        destination: (destination.is_some() || table.is_some())
+            .then(|| Handover::new(handover.destination, own_table, "")),
+        phone: phone.is_some().then_some(handover.phone),
+    })
 }
 
 /// `PUT /v1/orders/{id}/items`: adds, changes or removes items in an open order.

@@ -18,6 +18,7 @@ use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 
 use brigade_api::allergy::check_fields;
+use brigade_kitchen::dish::Price;
 use brigade_kitchen::handover::Handover;
 use brigade_kitchen::orders::order::archive_key;
 use brigade_kitchen::state::rows::decode;
@@ -51,6 +52,17 @@ pub(in crate::http) fn check_new_order(body: &NewOrderBody) -> Result<(), Proble
     check_fields(Some(&body.items), &body.avoid_by_item, &body.accepted_conflicts, None)
         .map_err(|why| Problem::new(Kind::Invalid, why))?;
     check_items(&body.items, &body.note)
+}
+
+/// A retry passes, because its order keeps its prices. An item without a price is left to the check of the items.
+async fn check_total(api: &Api, id: &OrderId, items: &[Item], expected: &Price) -> Result<(), Problem> {
+    let total = api.read(Consistency::Linearizable, |kitchen, _| kitchen.price_items(items)).await?.body;
+    let Some(total) = total.filter(|total| total != expected) else { return Ok(()) };
+    if api.find_order_on_replica(id, |_, _, _| (), |_| ()).await.is_ok() {
+        return Ok(());
+    }
+    let detail = "the prices have changed: tell the guest the new total, then send it as expected_total";
+    Err(Problem::new(Kind::PriceChanged, detail).with("total", serde_json::json!(total)))
 }
 
 fn read_handover(body: &NewOrderBody) -> Handover {
@@ -124,7 +136,7 @@ pub(in crate::http) fn check_items(items: &[Item], note: &str) -> Result<(), Pro
         Kind::UnknownRecipe, Kind::IdempotencyKeyReused, Kind::CapacityExceeded, Kind::KitchenDraining,
         Kind::TimeLimit, Kind::Storage, Kind::StorageLow,
         Kind::UnknownOption, Kind::SoldOut,
-        Kind::OrderEnded, Kind::KitchenClosed, Kind::AllergenConflict,
+        Kind::OrderEnded, Kind::KitchenClosed, Kind::AllergenConflict, Kind::PriceChanged,
     ]))),
 )]
 pub(crate) async fn place(
@@ -141,6 +153,9 @@ pub(crate) async fn place(
             Kind::BadId,
             format!("only the backend's orders end in {TWIN_SUFFIX}: choose another ID"),
         ));
+    }
+    if let Some(expected) = &body.expected_total {
+        Box::pin(check_total(&api, &id, &body.items, expected)).await?;
     }
     let asked = requester.context_from_headers()?;
     let new = build_new_order(body, id.clone(), &asked);
@@ -194,7 +209,7 @@ pub(crate) async fn place(
         Kind::MissingIdempotencyKey, Kind::BadId, Kind::UnknownRecipe, Kind::IdempotencyKeyReused,
         Kind::CapacityExceeded, Kind::KitchenDraining, Kind::TimeLimit, Kind::Storage, Kind::StorageLow,
         Kind::UnknownOption, Kind::SoldOut,
-        Kind::OrderEnded, Kind::KitchenClosed, Kind::AllergenConflict,
+        Kind::OrderEnded, Kind::KitchenClosed, Kind::AllergenConflict, Kind::PriceChanged,
     ]))),
 )]
 pub(crate) async fn create(
