@@ -6,6 +6,7 @@ import { confirm, illustrate, nameScreen } from "./dialog.js";
 import { describeFailure } from "./failure.js";
 import { listItems } from "./items.js";
 import { ask, askAny } from "./link.js";
+import { followOrder, rememberOrder } from "./reads.js";
 import { drawPizzaTicket, toReadingTicket, toTicket } from "./shift/ticket-data.js";
 import { findOrder, left, nameDish, store } from "./store.js";
 import { capital, t, texts, translate } from "./text.js";
@@ -80,13 +81,16 @@ export async function aboutDevice(d) {
   confirm(d.id, choices, facts.filter(Boolean));
 }
 
-const listWishes = o => [drawTicket({ ...toTicket(o), number: "" })];
+function listWishes(o) {
+  rememberOrder(o);
+  return [() => drawTicket({ ...toTicket(followOrder(o)), number: "" })];
+}
 
 export const titleOrder = o => t("orders.one", { order: nameOrder(o) });
 
 export const cancelOrder = o => confirm(titleOrder(o), [choice("cancel_order", `/v1/orders/${o.id}/cancellation`, { danger: true })], listWishes(o), t("dialog.close"));
 
-export const eraseGuest = o => confirm(titleOrder(o), [choice("erase_guest", `/v1/orders/${o.id}/erasure`, { danger: true, explain: ({ detail, status }) => status === 409 && detail })]);
+export const eraseGuest = o => confirm(titleOrder(o), [choice("erase_guest", `/v1/orders/${o.id}/erasure`, { danger: true })]);
 
 let tappedAt = -Infinity;
 
@@ -103,6 +107,7 @@ export const undoHandOut = o => tap(titleOrder(o), `/v1/orders/${o.id}/collectio
 
 /** Opens an order in the counter's basket. */
 export function editOrder(order) {
+  rememberOrder(order);
   store.edit = { order, close() { location.hash = "whole"; } };
   location.hash = "counter";
 }
@@ -148,11 +153,13 @@ export function decide(incident, decision) {
   if (incident.kind === "allergy_conflict") return decideConflict(incident, decision);
   const label = nameDecision(incident, decision), danger = decision === "take_over";
   // Nobody sees a remembered name without a dialog, so it could be another person's.
-  if (["all_clear", "allergy_unread", "pizza_taken_out", "remove_from_counter"].includes(incident.kind)) return tap(label, `/v1/incidents/${incident.id}/decision`, { decision, actor: access.name || t("allergy.staff"), reason: label });
+  // The food-safety record needs the name of the person who has packed a pizza.
+  const isPacked = incident.kind === "pizza_taken_out" && decision === "good";
+  if (["all_clear", "allergy_unread", "pizza_taken_out", "remove_from_counter"].includes(incident.kind) && !isPacked) return tap(label, `/v1/incidents/${incident.id}/decision`, { decision, actor: access.name || t("allergy.staff"), reason: label });
   const only = { label, note: danger && t("decision.take_over.note"), danger, signed: true, reason: label, path: `/v1/incidents/${incident.id}/decision`, body: { decision }, place: decision === "on_device" };
   // These incidents need an engineer, who needs the kitchen's full text.
   const isTechnical = ["another_cluster", "obeys_another_controller", "ignores_instructions", "twin_devices"].includes(incident.kind);
-  confirm(t(incident.message.key, incident.message.values), [only], [isTechnical && incident.question, drawSubject(incident)].filter(Boolean));
+  confirm(t(incident.message.key, incident.message.values), [only], [isTechnical && incident.question, drawSubject(incident) && (() => drawSubject(incident))].filter(Boolean));
   if (incident.photo) showPhotos([incident.pizza]);
 }
 

@@ -1,7 +1,9 @@
 // The main backend's page. It shows the view that the address names, and reads that view's data every two seconds.
 
+import "./decimals.js";
 import { drawHeadline, h, patch } from "./dom.js";
-import { page, read } from "./office/api.js";
+import { redrawDialogs } from "./modal.js";
+import { ask, page, read } from "./office/api.js";
 import * as compare from "./office/compare.js";
 import { listImports } from "./office/imports.js";
 import * as kitchen from "./office/kitchen.js";
@@ -9,6 +11,7 @@ import * as menu from "./office/menu.js";
 import * as counter from "./office/ordering.js";
 import * as kitchens from "./office/overview.js";
 import * as changes from "./office/rollouts.js";
+import { source } from "./reads.js";
 import { drawSteadily } from "./steady.js";
 import { describeProblem, t } from "./text.js";
 import { askForToken, closeTokenDialog, describeRefusal, signOutButton } from "./token.js";
@@ -26,7 +29,10 @@ function findRoute() {
   return Object.hasOwn(VIEWS, name) ? { name, id, key: `${name}/${id}` } : { name: "kitchens", id: "", key: "kitchens/" };
 }
 
-const draw = () => drawSteadily(drawView);
+function draw() {
+  drawSteadily(drawView);
+  redrawDialogs();
+}
 
 function drawView() {
   const { name, key } = findRoute(), current = chain && shown?.key === key ? shown : null;
@@ -52,6 +58,7 @@ async function load({ name, id, key }) {
 }
 
 Object.assign(page, { redraw: draw, reload: () => wake() });
+Object.assign(source, { ask, changed: draw });
 addEventListener("hashchange", () => { draw(); wake(); });
 for (draw(); ; draw()) {
   const woken = new Promise(resolve => { wake = resolve; });

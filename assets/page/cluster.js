@@ -70,7 +70,7 @@ const isReplicaMissing = () => isStopped() || store.headline?.messages.some(m =>
 
 /** Returns the state of the page's connection. Like the headline, it ignores a short interruption. */
 export function linked() {
-  const count = { up: [...store.ready.values()].filter(Boolean).length, of: store.ready.size };
+  const count = { up: [...store.ready.values()].filter(ready => ready !== null).length, of: store.ready.size };
   const isLive = !isOld(), isShort = isMember() && count.up < count.of && isReplicaMissing();
   return h("span.pill", { key: "link", title: link.at, class: isLost() || !isLive ? "bad" : isShort ? "warn" : "soft" },
     !isLive ? t("link.connecting") : isShort ? t("link.replicas", count) : t("link.live"));

@@ -32,3 +32,6 @@ export const data = store;
 
 /** Returns the time by the kitchen's clock, because a tablet's own may be wrong. */
 export const readClock = () => Date.now() + link.skew;
+
+/** Returns true once the kitchen has finished its upgrade to these rules. Until then, it refuses their features. */
+export const hasRules = (/** @type {number} */ version) => (data.cluster?.rules ?? 0) >= version;

@@ -4,14 +4,16 @@ import { may } from "./access.js";
 import { h, patch } from "./dom.js";
 import { describeFailure } from "./failure.js";
 import { ask } from "./link.js";
+import { followPage } from "./modal.js";
+import { drawSteadily } from "./steady.js";
 import { store } from "./store.js";
-import { describeProblem, t } from "./text.js";
+import { t } from "./text.js";
 
 const dialog = document.getElementById("dialog");
 let asked = null, opened = 0;
 
 /**
- * Asks for confirmation, then sends the chosen action. `facts` are lines shown above the choices. Choices that the role does not permit are hidden.
+ * Asks for confirmation, then sends the chosen action. `facts` are lines shown above the choices; a function gives a line's present content. Choices that the role does not permit are hidden.
  *
  * A choice has `label`, `note`, `path`, `method`, `body` and `danger`. With `place`, the dialog also asks for a device's lane, and with `field`
  * for one more value. With `signed`, name and reason are required; `reason` suggests one. With `unsigned`, neither is asked for. `after` receives the response.
@@ -21,24 +23,27 @@ export function confirm(title, all, facts = [], close = t("dialog.cancel")) {
   const choices = all.filter(choice => may(choice.path, choice.method));
   // Create a new form each time the dialog opens, so that it does not still contain the reason for an earlier action.
   opened += 1;
-  asked = { title, facts, choices, close: choices.length ? close : t("dialog.close"), chosen: choices.length === 1 ? choices[0] : null, busy: false, fault: "", owners: [] };
-  draw();
+  asked = { title, facts, choices, close: choices.length ? close : t("dialog.close"), chosen: choices.length === 1 ? choices[0] : null, busy: false, fault: "", owners: [], actor: localStorage.getItem("actor") };
   if (!dialog.open) dialog.showModal();
-  dialog.querySelector("input:not(:disabled, [name=field][value])")?.focus();
+  followPage(dialog, draw);
+  (dialog.querySelector("input:not(:disabled, [name=field][value])") ?? dialog.querySelector("button"))?.focus();
 }
 
 /** Adds figures to the open dialog once they have loaded. The dialog also works without them. */
 export async function illustrate(loading) {
   const own = asked;
   own.figures = await loading.catch(() => []);
-  if (own === asked && dialog.open && own.figures.length > 0) draw();
 }
 
-function draw() {
+const draw = () => drawSteadily(drawForm);
+
+function drawForm() {
   const { title, facts, choices, close, chosen, busy, fault, owners } = asked, label = chosen?.label ?? t("dialog.confirm");
+  // With a single choice, the second half of a double tap could confirm. A hold always works.
+  const isGuarded = choices.length === 1 && !chosen.path.endsWith("/hold");
   patch(dialog, [h("form", { key: opened, onsubmit: carryOut },
     h("h2", { id: "dialog-title" }, title),
-    facts.map(fact => h("p.soft", {}, fact)),
+    facts.map(fact => h("p.soft", {}, typeof fact === "function" ? fact() : fact)),
     asked.figures?.length > 0 && h("div.photos", { key: "photos" }, asked.figures),
     choices.length > 1 ? h("fieldset", {}, h("legend", {}, t("dialog.choose")), choices.map(radio)) : choices.map(c => c.note && h("p", {}, c.note)),
     /\/(hold|maintenance)$/.test(chosen?.path) && h("p.warn", { key: "lock-out" }, t("hold.no_lock_out")),
@@ -48,7 +53,7 @@ function draw() {
     owners.length > 0 && askForOverride(owners),
     fault && h("p.bad", { role: "alert" }, fault),
     h("div.row", { key: "buttons" },
-      choices.length > 0 && h("button", { type: "submit", disabled: busy, class: chosen?.danger || owners.length ? "danger" : "main" }, owners.length ? t("override.submit") : label),
+      choices.length > 0 && h("button", { type: "submit", disabled: busy, "data-tap": isGuarded && label, class: chosen?.danger || owners.length ? "danger" : "main" }, owners.length ? t("override.submit") : label),
       h("button", { type: "button", onclick: () => dialog.close() }, close)))]);
 }
 
@@ -59,7 +64,7 @@ const radio = choice => h("label.choice", { key: choice.path + choice.label },
 function signature() {
   const { choices, chosen, owners } = asked, required = Boolean(chosen?.signed || owners.length), hint = required ? "" : t("dialog.optional");
   // On a shared tablet, a suggested name would let the next person pass as the owner of a hold.
-  const name = choices.some(choice => /\/(hold|resume)$/.test(choice.path)) ? "" : localStorage.getItem("actor");
+  const name = choices.some(choice => /\/(hold|resume)$/.test(choice.path)) ? "" : asked.actor;
   const field = (key, maxlength, value) => h("label.field", { key }, t(`dialog.${key}`), h("input", { name: key, required, maxlength, value, placeholder: hint, autocomplete: "off" }));
   return [field("actor", 100, name), field("reason", 200, chosen?.reason)];
 }

@@ -1,7 +1,7 @@
 // The dialog that finds any order by its number, or by its guest's name or phone number. Kitchens and head office both use it.
 
 import { h } from "./dom.js";
-import { explainFailure } from "./failure.js";
+import { explainFailure, reportFault } from "./failure.js";
 import { openModal } from "./modal.js";
 import { t, translate } from "./text.js";
 import { formatTime, nameDestination, nameOrder, tone } from "./words.js";
@@ -10,6 +10,7 @@ import { formatTime, nameDestination, nameOrder, tone } from "./words.js";
 
 const PAGE_SIZE = 30;
 const TYPING_MS = 250;
+const REPEAT_MS = 5_000;
 /** A request searches a few thousand orders. After this many requests, the person decides whether to go on. */
 const REQUESTS_MAX = 5;
 
@@ -20,6 +21,9 @@ class Search {
   isBusy = true;
   fault = "";
   cursor = "";
+  /** Number of times that more results were read. */
+  rounds = 0;
+  readAt = performance.now();
 
   /** @param {string} words */
   constructor(words) {
@@ -30,6 +34,7 @@ class Search {
   /** @param {(path: string) => Promise<{ json: any }>} ask */
   async readMore(ask) {
     const goal = this.found.size + PAGE_SIZE;
+    this.rounds += 1;
     for (let n = 0; n < REQUESTS_MAX && this.statuses.length > 0 && this.found.size < goal; n += 1) {
       const query = new URLSearchParams({ status: this.statuses[0], limit: String(PAGE_SIZE) });
       if (this.words) query.set("search", this.words);
@@ -92,6 +97,21 @@ export function openFinder(ask, choose, scope) {
       ),
     );
   }
+  // The results must not keep a status that has changed, or a guest who has been erased.
+  modal.follow(async () => {
+    const shown = search;
+    if (shown.isBusy || performance.now() < shown.readAt + REPEAT_MS) return;
+    const fresh = Object.assign(new Search(shown.words), { isBusy: false });
+    shown.readAt = Infinity;
+    try {
+      while (fresh.rounds < shown.rounds) await fresh.readMore(ask);
+      if (search === shown && !shown.isBusy) search = fresh;
+      draw();
+    } catch (error) {
+      reportFault(error);
+    }
+    search.readAt = performance.now();
+  });
   run(search);
   /** @type {HTMLElement | null} */ (document.querySelector("#finder input"))?.focus();
 }

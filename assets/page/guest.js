@@ -44,6 +44,7 @@ function listDishes() {
 }
 
 function draw() {
+  if (isUnknown) document.title = "Brigade";
   if (isUnknown || !order) return [h("p", {}, t(isUnknown ? "guest.unknown" : "link.connecting"))];
   const at = STEPS.indexOf(order.stage), isReady = order.stage === "ready", isOld = Date.now() - readAt > OLD_MS;
   document.getElementById("kitchen").textContent = order.kitchen || "Brigade";
@@ -62,9 +63,9 @@ function draw() {
 }
 
 addEventListener("hashchange", () => location.reload());
-// A dish can gain an allergen after its hand-out, so the page of a guest with an allergy keeps asking.
-while (order?.stage !== "cancelled" && (order?.stage !== "collected" || order.avoid_allergens?.length)) {
+// A hand-out can be undone, a dish can gain an allergen, and the guest can be erased, so the page keeps asking.
+for (;;) {
   await read();
   patch(document.getElementById("main"), draw());
-  await new Promise(resolve => setTimeout(resolve, order?.stage === "collected" ? SERVED_ASK_MS : ASK_MS));
+  await new Promise(resolve => setTimeout(resolve, isUnknown || ["collected", "cancelled"].includes(order?.stage) ? SERVED_ASK_MS : ASK_MS));
 }

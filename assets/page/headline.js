@@ -104,11 +104,14 @@ async function probeNodes() {
 export function describeHeadline() {
   const known = data.headline;
   if (isLost()) {
+    const time = formatTime(troubleAt ?? Date.now());
     const since = t(hasLeader || findPrecaution().variant === "look" ? "headline.since" : "headline.down_since", {
-      time: formatTime(troubleAt ?? Date.now()),
+      time,
     });
     if (isUnreachable() || !known) return ["alarm", t("headline.unreachable"), t("headline.look"), since];
-    return ["alarm", ...say(known), since];
+    const silent = [...data.ready.values()].filter(ready => ready === null).length;
+    const nodes = silent > 1 ? [t("headline.nodes_silent", { count: silent, of: data.ready.size })] : [];
+    return ["alarm", ...say(known), ...nodes, silent > 1 ? t("headline.since", { time }) : since];
   }
   if (!access.in || !known) return ["", t("page.loading")];
   if (isOld()) {

@@ -64,7 +64,7 @@ export async function ask(path, { at = link.at, ...options } = {}) {
   if (options.body) link.onWrite();
   // Fails if the connection was cut in the middle of the response. Such a response must not be treated as empty.
   const text = await answer.text().catch(throwNoResponse);
-  return { json: text ? JSON.parse(text) : {}, index: Number(answer.headers.get("brigade-index")), node: Number(answer.headers.get("brigade-node")) };
+  return { json: text ? JSON.parse(text) : {}, index: Number(answer.headers.get("brigade-index")), node: Number(answer.headers.get("brigade-node")), version: answer.headers.get("etag")?.split('"')[1] };
 }
 
 /** Sends a request that may be repeated to one replica after another, until one accepts it. */

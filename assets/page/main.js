@@ -5,12 +5,14 @@ import { alertStaff, drawAlertState, drawSilenceButton } from "./alarm/alerts.js
 import { keepAwake } from "./alarm/awake.js";
 import { linked } from "./cluster.js";
 import { data, readClock } from "./data.js";
+import "./decimals.js";
 import { drawHeadline, h, patch } from "./dom.js";
 import { describeHeadline, isClosed, isLost, isOld, watchNodes } from "./headline.js";
-import { follow, link } from "./link.js";
+import { ask, follow, link } from "./link.js";
+import { redrawDialogs } from "./modal.js";
+import { source } from "./reads.js";
 import { beginSession } from "./session.js";
 import { drawControls } from "./shift/controls.js";
-import { redrawOrder } from "./shift/order.js";
 import { useDemoWording } from "./stage/wording.js";
 import { drawSteadily } from "./steady.js";
 import { handleEntry, listeners, pump, startIndex, store } from "./store.js";
@@ -54,8 +56,8 @@ function draw() {
     drawTop(view);
     if (access.isRefused) return clearViews();
     for (const [id, drawContent] of Object.entries(VIEWS[view])) fill(id, drawContent());
-    redrawOrder();
   });
+  redrawDialogs();
   counts.draws += 1;
   counts.drawMs = performance.now() - drawnAt;
 }
@@ -90,6 +92,7 @@ function drawTop(view) {
 
 await beginSession();
 listeners.changed = drawAfterTaps(draw, scheduleDraw);
+Object.assign(source, { ask, changed: scheduleDraw });
 addEventListener("error", ({ message }) => {
   fault = message;
 });

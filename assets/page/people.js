@@ -7,10 +7,11 @@ import { confirm } from "./dialog.js";
 import { h, patch } from "./dom.js";
 import { describeFailure } from "./failure.js";
 import { ask, isMember } from "./link.js";
+import { drawCode } from "./qr.js";
+import { follow } from "./reads.js";
 import { store } from "./store.js";
 import { HOUR, formatHour, formatInZone, t } from "./text.js";
 
-const READ_MS = 2_000;
 const DAY_AND_HOUR = { ...HOUR, day: "numeric", month: "short" };
 /** The choices in the form, and what each requests. */
 const ROLES = {
@@ -20,21 +21,8 @@ const ROLES = {
   owner: { role: "admin", root: true },
 };
 
-/** @type {TokenView[]} */
-let tokens = [];
-/** @type {InvitationView[]} */
-let links = [];
-let readAt = -Infinity;
-
-function readLists() {
-  if (performance.now() - readAt < READ_MS || !may("/v1/tokens", "GET")) return;
-  readAt = performance.now();
-  // If a read fails, the lists stay, and the headline reports the cause.
-  Promise.all([ask("/v1/tokens?consistency=stale"), ask("/v1/invitations?consistency=stale")]).then(
-    answers => ([tokens, links] = answers.map(({ json }) => json.items)),
-    () => {},
-  );
-}
+/** @param {string} name */
+const list = name => (may(`/v1/${name}`, "GET") ? (follow(`/v1/${name}?consistency=stale`)?.items ?? []) : []);
 
 /**
  * Adds an invitation, and shows its code in a dialog.
@@ -58,15 +46,11 @@ async function invite(title, body, describe) {
 }
 
 /** @param {InvitedView} invited */
-function describeLink({ code, qr_size, qr_path }) {
-  const box = `-4 -4 ${Number(qr_size) + 8} ${Number(qr_size) + 8}`;
-  const picture = h(
-    "svg.qr",
-    { viewBox: box, "shape-rendering": "crispEdges", role: "img", "aria-label": t("people.qr") },
-    h("path", { d: qr_path }),
-  );
-  return [h("p", {}, t("people.scan")), picture, h("code.copy", {}, code)];
-}
+const describeLink = invited => [
+  h("p", {}, t("people.scan")),
+  drawCode(invited, t("people.qr")),
+  h("code.copy", {}, invited.code),
+];
 
 /** @param {SubmitEvent} event */
 function addPerson(event) {
@@ -132,25 +116,28 @@ function changeButton(name, path, action = "end") {
     path,
     method: action === "keep" ? "POST" : "DELETE",
     danger: action !== "keep",
-    after: () => (readAt = -Infinity),
   };
-  return h(
-    "button.quiet.end",
-    { key: action, onclick: () => confirm(name, [choice]), "aria-label": `${label}: ${name}` },
-    label,
+  return (
+    may(path, choice.method) &&
+    h(
+      "button.quiet.end",
+      { key: action, onclick: () => confirm(name, [choice]), "aria-label": `${label}: ${name}` },
+      label,
+    )
   );
 }
 
 /** @param {TokenView} token */
-function tokenRow({ id, name, role, root, suspended }) {
+function tokenRow({ id, name, role, root, suspended, added_at, added_by }) {
   const path = `/v1/tokens/${encodeURIComponent(id)}`;
   return h(
     "li.row",
     { key: id },
     h("b", {}, name),
     h("span.soft", {}, t(`people.role.${root ? "owner" : role}`)),
+    h("small.soft", {}, t("people.added", { name: added_by, time: formatInZone(added_at, DAY_AND_HOUR) })),
     suspended && h("span.bad", {}, t("people.suspended")),
-    suspended && may(`${path}/keep`) && changeButton(name, `${path}/keep`, "keep"),
+    suspended && changeButton(name, `${path}/keep`, "keep"),
     changeButton(name, path),
   );
 }
@@ -191,7 +178,8 @@ const trust = () => [
 const panel = (title, ...content) => h("div.panel", { key: title }, h("h2", {}, t(title)), content);
 
 export function people() {
-  readLists();
+  /** @type {[TokenView[], InvitationView[]]} */
+  const [tokens, links] = [list("tokens"), list("invitations")];
   /** @type {{ id: string, state: string }[]} */
   const devices = /** @type {any} */ (store).devices ?? [];
   const mayInvite = may("/v1/invitations"),

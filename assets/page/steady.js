@@ -1,11 +1,11 @@
-// Ignores a tap on a button that has just appeared, moved or changed, because the finger was aimed at what was there before.
+// Ignores a tap on a button that has just appeared, moved, changed or been uncovered, because the finger was aimed at what was there before.
 // A button takes part with the attribute `data-tap`, whose value says what it acts on. A button that stops the robots never does.
 
 /** A person needs about this long to notice a change, and to hold back their finger. */
 const SETTLE_MS = 600;
 const SHIFT_PX = 8;
 
-/** @typedef {{ x: number, y: number, subject: string | null }} Spot */
+/** @typedef {{ x: number, y: number, subject: string | null, isCovered: boolean }} Spot */
 
 /** @type {WeakMap<Element, number>} */
 const settledAt = new WeakMap();
@@ -15,8 +15,11 @@ let pressedAt = 0;
 
 function locateButtons() {
   const locate = (/** @type {Element} */ button) => {
-    const { x, y } = button.getBoundingClientRect();
-    return /** @type {const} */ ([button, { x, y, subject: button.getAttribute("data-tap") }]);
+    const { x, y, width, height } = button.getBoundingClientRect();
+    // Outside the window, there is no element.
+    const top = document.elementFromPoint(x + width / 2, y + height / 2);
+    const isCovered = top !== null && !button.contains(top);
+    return /** @type {const} */ ([button, { x, y, subject: button.getAttribute("data-tap"), isCovered }]);
   };
   return new Map([...document.querySelectorAll("[data-tap]")].map(locate));
 }
@@ -29,11 +32,18 @@ export function drawSteadily(draw) {
   const before = drawn ?? locateButtons();
   draw();
   drawn = locateButtons();
-  for (const [button, { x, y, subject }] of drawn) {
+  for (const [button, { x, y, subject, isCovered }] of drawn) {
     const old = settledAt.has(button) && before.get(button);
-    if (!old || old.subject !== subject || Math.hypot(x - old.x, y - old.y) > SHIFT_PX) disturb(button);
+    const isSteady = old && old.subject === subject && Math.hypot(x - old.x, y - old.y) <= SHIFT_PX;
+    if (!isSteady || (old.isCovered && !isCovered)) disturb(button);
   }
 }
+
+// A dialog covers every button, and may close between two draws, or just after a scroll.
+new MutationObserver(changes => {
+  if (changes.some(({ target }) => target instanceof HTMLDialogElement && !target.open))
+    for (const button of document.querySelectorAll("[data-tap]")) disturb(button);
+}).observe(document.body, { subtree: true, attributeFilter: ["open"] });
 
 /** @param {Element} button */
 function disturb(button) {

@@ -17,6 +17,7 @@ export const locale = navigator.languages.find(tag => tag.startsWith(language)) 
 export const zone = { name: undefined };
 
 export const HOUR = { hour: "2-digit", minute: "2-digit", hourCycle: "h23" };
+export const DAY = { ...HOUR, weekday: "short", day: "numeric", month: "short" };
 const formats = new Map();
 
 /** Formats a time in the page's zone. `options` must be a constant. */
@@ -43,8 +44,9 @@ export const capital = text => text.charAt(0).toUpperCase() + text.slice(1);
 const CHANGED = /^(not-(now|ready|on-menu)|\w+-(state|ended|changed)|unknown-(?!field|route).*|no-such-.*|nothing-to-remake)$/;
 
 /** Returns the text for an RFC 9457 problem document. The API's English details appear only in a text that has `{detail}`. */
-export function describeProblem({ type = "", status, detail }) {
+export function describeProblem({ type = "", status, detail, opens_at = "" }) {
   const name = type.split(":").at(-1);
+  if (opens_at) return `${t(`problem.${name}`)} ${t("counter.opens", { time: formatInZone(opens_at, DAY) })}`;
   if (`problem.${name}` in texts) return t(`problem.${name}`, { detail });
   return t(CHANGED.test(name) ? "problem.changed" : status >= 500 || status === 409 || status === 429 ? "problem.unavailable" : "problem.other", { detail });
 }

@@ -2,6 +2,7 @@
 
 import { h, patch } from "./dom.js";
 import { throwNoResponse } from "./failure.js";
+import { forgetReads } from "./reads.js";
 import { t } from "./text.js";
 
 // A proxy can serve several kitchens below different paths. Each has its own token.
@@ -33,10 +34,19 @@ export function headers(more = {}) {
 /** Returns the message for a token that was refused. It is empty if the user has not entered one yet. */
 export const describeRefusal = () => (findToken() ? t("token.invalid") : "");
 
+/** The start of the keys under which the counter keeps its half-taken orders. */
+export const DRAFTS = `brigade-draft${location.pathname}`;
+
+function forgetGuests() {
+  forgetReads();
+  for (const key of Object.keys(sessionStorage)) if (key.startsWith(DRAFTS)) sessionStorage.removeItem(key);
+}
+
 /** Shows the dialog, and waits until the user has entered a token. */
 export function askForToken(hint, fault) {
   // The access may have been ended, so no dialog keeps what it has shown.
   for (const other of document.querySelectorAll("dialog:not(#door)")) { other.close(); patch(other, []); }
+  forgetGuests();
   return new Promise(resolve => {
     const take = event => {
       event.preventDefault();
@@ -67,7 +77,7 @@ export const closeTokenDialog = () => dialog.close();
 // Escape must not close the dialog, because the page shows nothing without a token.
 dialog.addEventListener("cancel", event => event.preventDefault());
 
-export const signOutButton = () => h("button.quiet", { key: "out", onclick() { sessionStorage.removeItem(KEY); localStorage.removeItem(KEY); location.reload(); } }, t("token.sign_out"));
+export const signOutButton = () => h("button.quiet", { key: "out", onclick() { forgetGuests(); sessionStorage.removeItem(KEY); localStorage.removeItem(KEY); location.reload(); } }, t("token.sign_out"));
 
 export const drawOrderId = () => `counter-${Array.from(crypto.getRandomValues(new Uint8Array(8)), byte => byte.toString(16).padStart(2, "0")).join("")}`;
 

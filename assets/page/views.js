@@ -2,10 +2,11 @@
 
 import { access, may } from "./access.js";
 import { aboutDevice } from "./actions.js";
-import { data } from "./data.js";
+import { data, hasRules } from "./data.js";
 import { lazy } from "./lazy.js";
 import { ask, link } from "./link.js";
 import { people } from "./people.js";
+import { follow } from "./reads.js";
 import { drawFindButtons } from "./shift/find.js";
 import { drawQuestions } from "./shift/questions.js";
 import { drawSteps } from "./shift/rescue.js";
@@ -18,7 +19,19 @@ const changed = () => listeners.changed();
 const readConflicts = async (/** @type {unknown} */ avoid) =>
   (await ask(`/v1/menu/conflicts?avoid=${avoid}`)).json.items;
 
-const counter = lazy(async () => (await import("./counter/form.js")).createCounter(ask, changed, readConflicts));
+/** A kitchen refuses these conditions until it has finished its upgrade. */
+const askCounter = (/** @type {string} */ path, /** @type {{ at?: string, body?: object }} */ options = {}) =>
+  ask(
+    path,
+    options.body && !hasRules(12)
+      ? { ...options, body: { ...options.body, expected_total: undefined, previous: undefined } }
+      : options,
+  );
+
+const counter = lazy(async () => {
+  const own = new (await import("./counter/form.js")).Counter(askCounter, changed, { readConflicts });
+  return () => own.draw(data.menu, follow("/v1/kitchen/hours?consistency=stale", 5_000), data.edit);
+});
 const picture = lazy(async () => (await import("./picture/scene.js")).drawPicture);
 const editor = lazy(async () =>
   (await import("./editor/view.js")).createEditor({
@@ -53,7 +66,7 @@ export const VIEWS = {
     "first-steps": () => (data.checklist?.is_new ? checklist(true) : []),
     picture: () => picture("picture", { findDeviceButton: device => ({ onclick: () => aboutDevice(device) }) }),
   },
-  counter: { counter: () => counter(data.menu, data.edit) },
+  counter: { counter: () => (access.in && !may("/v1/orders") ? [] : counter()) },
   tablet: SHIFT,
   wall: { wall: () => wall(picture) },
   report: { report: () => (access.in ? report() : []) },

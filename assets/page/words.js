@@ -1,7 +1,7 @@
 // Formats times, prices and orders for people. A time of day is always "19:04", and a countdown is always "3:20".
 
 import { h } from "./dom.js";
-import { HOUR, formatInZone, locale, otherLanguage, t, translate } from "./text.js";
+import { DAY, HOUR, formatInZone, locale, otherLanguage, t, translate } from "./text.js";
 
 /** Formats a duration: "0:07", "3:20" or "1:02:05". A negative duration is shown as "0:00". */
 export function clock(ms) {
@@ -10,8 +10,6 @@ export function clock(ms) {
 }
 
 export const minutes = ms => t("time.minutes", { count: Math.ceil(Math.abs(ms) / 60_000) });
-
-const DAY = { ...HOUR, weekday: "short", day: "numeric", month: "short" };
 
 /** Formats a time of day, with the date if it is more than 12 hours away. */
 export const formatTime = time => formatInZone(time, Math.abs(new Date(time) - Date.now()) < 43_200_000 ? HOUR : DAY);
@@ -35,8 +33,18 @@ export function formatPrice(amount, currency) {
 /** Returns a text without capitals and accents, for searching. */
 export const fold = text => text.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase();
 
+/** A keyboard without "ü" gives "Muller" or "Mueller". */
+const spell = text => [fold(text), fold(text.normalize("NFD").replaceAll("\u0308", "e"))].map(own => own.replaceAll("ß", "ss"));
+
 /** Returns true if the texts contain each word of a search. */
-export const matches = (search, ...texts) => !search || fold(search).split(/\s+/).every(word => fold(texts.join(" ")).includes(word));
+export function matches(search, ...texts) {
+  if (!search) return true;
+  const all = spell(texts.join(" ")).join(" ");
+  return search.split(/\s+/).every(word => spell(word).some(own => all.includes(own)));
+}
+
+/** Returns an order's total, or an empty text if it has none. */
+export const formatTotal = price => (price ? formatPrice(price.amount, price.currency) : "");
 
 export const compareNames = new Intl.Collator(locale, { numeric: true }).compare;
 

@@ -1,24 +1,25 @@
 // The basket while it changes an existing order. It sends only what was changed, and never overwrites a change from elsewhere.
 
-/** @import { OfferView, OrderView } from "kitchen-api" */
-/** @import { Order } from "../allergy.js" */
+/** @import { Order } from "../data.js" */
 /** @import { Conflicts } from "./conflicts.js" */
 /** @import { Ask } from "./form.js" */
 
 import { appendNote, isSame } from "../addendum.js";
 import { describeAllergy } from "../allergy.js";
+import { drawField, ignoreEnter } from "../contact.js";
 import { h } from "../dom.js";
 import { explainFailure } from "../failure.js";
-import { listAvoided } from "../items.js";
+import { listAvoided, listItems } from "../items.js";
+import { followOrder, rememberOrder } from "../reads.js";
 import { t } from "../text.js";
 import { drawNotes } from "../ticket.js";
-import { nameOrder } from "../words.js";
+import { formatTotal, nameOrder } from "../words.js";
 import { fromLocal, toLocal } from "../zone.js";
 import { Guard } from "./guard.js";
 import { KeptLine } from "./kept.js";
-import { countItems, formatTotal } from "./line.js";
+import { countItems, sumLines } from "./line.js";
 
-/** @typedef {{ order: OrderView & Order, close: () => void }} Edit */
+/** @typedef {{ order: Order, close: () => void }} Edit */
 
 /**
  * Returns a time as the values of a date input and a time input.
@@ -29,59 +30,102 @@ function splitTime(time) {
   return { date: local.slice(0, 10), time: time ? local.slice(11, 16) : "" };
 }
 
+/** @param {Order} order */
+const summarize = order => [order.items, order.note, order.ready_at, order.allergy, listAvoided(order)];
+
 export class Change {
   isBusy = false;
   fault = "";
 
+  /** Says what another person has changed meanwhile. */
+  news = "";
+  /** @type {import("./line.js").Line[]} */
+  lines = [];
+  /** @type {Record<string, string>} */
+  typed = {};
+
   /**
    * @param {Edit} edit
-   * @param {OfferView[]} offers
    * @param {{ ask: Ask, changed: () => void, conflicts: Conflicts }} page
    */
-  constructor(edit, offers, page) {
-    const { order } = edit;
+  constructor(edit, page) {
     this.edit = edit;
     this.page = page;
-    this.guard = new Guard(page, { fixed: order.allergy?.avoid });
-    /** @type {import("./line.js").Line[]} */
-    this.lines = order.items.map((_, n) => new KeptLine(order, n, offers));
-    for (const [n, own] of listAvoided(order).entries())
-      this.lines[n].exempt = this.guard.avoid.filter(tag => !own.includes(tag));
-    this.wasSplit = this.lines.some(line => line.exempt.length > 0);
-    this.before = { staff_note: "", ...splitTime(order.ready_at) };
-    this.fields = { ...this.before };
+    this.order = edit.order;
+    this.guard = new Guard(page, { fixed: this.order.allergy?.avoid });
+    this.lines = this.#listLines(this.order);
+  }
+
+  get before() {
+    return { staff_note: "", ...splitTime(this.order.ready_at) };
+  }
+
+  get fields() {
+    return { ...this.before, ...this.typed };
+  }
+
+  /** @param {Order} order */
+  #listLines(order) {
+    const offers = [...this.page.conflicts.offers.values()];
+    const findExempt = (/** @type {string[]} */ own) => (order.allergy?.avoid ?? []).filter(tag => !own.includes(tag));
+    return listAvoided(order).map((own, n) =>
+      Object.assign(new KeptLine(order, n, offers), { exempt: findExempt(own) }),
+    );
+  }
+
+  /** Takes the menu's and the order's present state. The dishes that this screen has added, changed or removed stay that way. */
+  follow() {
+    for (const line of this.lines) line.followMenu(this.page.conflicts.offers);
+    if (this.isBusy) return;
+    const old = this.order;
+    this.order = followOrder(old);
+    const listStarted = (/** @type {Order} */ { pizzas }) => pizzas.map(({ state }) => state !== "QUEUED");
+    const isChanged = !isSame(summarize(this.order), summarize(old));
+    if (!isChanged && isSame(listStarted(this.order), listStarted(old))) return;
+    const takeFrom = (/** @type {typeof this.lines} */ lines, /** @type {typeof this.lines[0]} */ like) => {
+      const at = lines.findIndex(line => isSame(line.toItem(), like.toItem()));
+      return at < 0 ? undefined : lines.splice(at, 1)[0];
+    };
+    const own = [...this.lines];
+    /** @type {typeof this.lines} */
+    const fresh = this.#listLines(this.order);
+    const unmatched = [...fresh];
+    for (const before of this.#listLines(old)) {
+      const mine = takeFrom(own, before);
+      const theirs = takeFrom(unmatched, before);
+      if (theirs && !mine) fresh.splice(fresh.indexOf(theirs), 1);
+      else if (theirs && mine && !isSame(mine.exempt, before.exempt)) theirs.exempt = mine.exempt;
+    }
+    // After a response that was lost, the other person's additions are this screen's own.
+    this.lines = [...fresh, ...own.filter(line => !takeFrom(unmatched, line))];
+    this.guard.fixed = this.order.allergy?.avoid ?? [];
+    this.guard.added = this.guard.added.filter(tag => !this.guard.fixed.includes(tag));
+    const dishes = listItems(this.order).map(({ title }) => title);
+    if (isChanged) this.news = t("counter.changed_to", { dishes: dishes.join(", ") });
+  }
+
+  /** The items keep the prices at which they were ordered, so the menu gives the total only while it still has those. */
+  #sumTotal() {
+    const isCurrent = formatTotal(sumLines(this.#listLines(this.order))) === formatTotal(this.order.total);
+    return isCurrent ? sumLines(this.lines) : undefined;
   }
 
   draw() {
-    const {
-        lines,
-        fields,
-        edit: { order, close },
-        page: { changed },
-      } = this,
+    const { lines, fields, order } = this,
+      { close } = this.edit,
       hasStarted = order.status !== "ACCEPTED";
-    const field = (/** @type {keyof typeof fields} */ name, /** @type {object} */ more) =>
-      h(
-        "label.field",
-        { key: name },
-        t(`counter.${name}`),
-        h("input", {
-          name,
-          autocomplete: "off",
-          value: this.before[name],
-          disabled: hasStarted && name !== "staff_note",
-          oninput: (/** @type {{ target: HTMLInputElement }} */ { target }) => {
-            fields[name] = target.value.trim();
-            changed();
-          },
-          ...more,
-        }),
-      );
+    const set = (/** @type {string} */ name, /** @type {string} */ value) => {
+      this.typed[name] = value;
+      this.page.changed();
+    };
+    const field = (/** @type {string} */ name, /** @type {object} */ more) =>
+      drawField(name, fields, set, { disabled: hasStarted && name !== "staff_note", ...more });
     return h(
       "form.panel.basket.open.changing",
       {
         key: `change ${order.id}`,
         inert: this.isBusy,
+        onkeydown: ignoreEnter,
         onsubmit: (/** @type {SubmitEvent} */ event) => {
           event.preventDefault();
           this.save(/** @type {HTMLFormElement} */ (event.target));
@@ -104,11 +148,17 @@ export class Change {
       ),
       hasStarted && h("small.soft", { key: "started" }, t("counter.order_started")),
       this.guard.drawOverride(lines),
+      this.news && h("p.warn", { key: "news", role: "alert" }, this.news),
       this.fault && h("p.bad", { key: "fault", role: "alert" }, this.fault),
       h(
         "button.main",
-        { key: "save", type: "submit", disabled: this.isBusy || countItems(lines) === 0 || !this.guard.permits(lines) },
-        [t("counter.save"), formatTotal(lines)].filter(Boolean).join(" · "),
+        {
+          key: "save",
+          type: "submit",
+          "data-tap": Boolean(this.news) && JSON.stringify(summarize(order)),
+          disabled: this.isBusy || countItems(lines) === 0 || !this.guard.permits(lines),
+        },
+        [t("counter.save"), formatTotal(this.#sumTotal())].filter(Boolean).join(" · "),
       ),
     );
   }
@@ -119,7 +169,7 @@ export class Change {
     this.page.changed();
     this.fault = await this.#send(form).catch(error => {
       this.guard.noteRefusal(this.lines, error);
-      return explainFailure(error);
+      return error.problem?.detail?.includes("previous") ? t("counter.check_again") : explainFailure(error);
     });
     this.isBusy = false;
     if (!this.fault) this.edit.close();
@@ -134,7 +184,7 @@ export class Change {
     const {
         fields,
         before,
-        edit: { order },
+        order,
         page: { ask },
       } = this,
       path = `/v1/orders/${order.id}`,
@@ -142,23 +192,25 @@ export class Change {
     const isMoved = fields.time !== before.time || (Boolean(fields.time) && fields.date !== before.date),
       readyAt = fields.time ? fromLocal(fields.date, fields.time) : null;
     if (isMoved && readyAt && !(readyAt.getTime() > Date.now())) return t("counter.time_passed");
-    const allergy = this.guard.readFields(this.lines, form, this.wasSplit);
+    const wasSplit = this.#listLines(order).some(line => line.exempt.length > 0);
+    const allergy = this.guard.readFields(this.lines, form, wasSplit);
     if (!allergy) return t("problem.allergen-conflict");
     const { actor, ...details } = { ...allergy, ...(isMoved && { ready_at: readyAt?.toISOString() ?? null }) };
     if (isSame(details, {}) && !fields.staff_note) {
       await ask(`${path}/items`, { method: "PUT", body: { items, previous_items: order.items }, limitMs: 15_000 });
       return "";
     }
-    // This route has no `previous_items`, and a note that was added elsewhere may name an allergy.
+    // `previous` does not cover the allergy, or the time.
     const { json: now } = await ask(path);
-    const summarize = (/** @type {Order} */ own) => [own.items, own.note, own.ready_at, own.allergy, listAvoided(own)];
-    if (!isSame(summarize(now), summarize(order))) return t("counter.changed_elsewhere");
+    rememberOrder(now);
+    if (!isSame(summarize(now), summarize(order))) return t("counter.check_again");
     // The order may be ready by now. It then still takes an allergy or a note, but no other items.
     const hasOtherItems = items.length !== order.items.length || this.lines.some(line => line.isNew);
     const body = {
       ...((hasOtherItems || "avoid_by_item" in details) && { items }),
       ...details,
       ...appendNote(now, fields.staff_note),
+      previous: { items: order.items },
     };
     await ask(path, { method: "PATCH", body, actor, limitMs: 15_000 });
     return "";

@@ -36,17 +36,19 @@ export class Conflicts {
     this.changed = changed;
   }
 
+  /** @param {Menu | undefined} menu */
+  followMenu(menu) {
+    if (menu === this.#menu) return;
+    this.#menu = menu;
+    this.offers = new Map([...(menu?.items ?? []), ...(menu?.sold_out ?? [])].map(offer => [offer.recipe, offer]));
+    this.#dueAt = 0;
+  }
+
   /**
    * Compares again if the menu or the allergy has changed, or if a retry is due.
-   * @param {Menu | undefined} menu
    * @param {string[]} avoid
    */
-  follow(menu, avoid) {
-    if (menu !== this.#menu) {
-      this.#menu = menu;
-      this.offers = new Map([...(menu?.items ?? []), ...(menu?.sold_out ?? [])].map(offer => [offer.recipe, offer]));
-      this.#dueAt = 0;
-    }
+  followAllergy(avoid) {
     if (String(avoid) !== String(this.#avoid) || (!this.#isReading && performance.now() >= this.#dueAt))
       this.refresh(avoid);
   }

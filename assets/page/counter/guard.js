@@ -27,13 +27,12 @@ export class Guard {
 
   /**
    * @param {{ conflicts: Conflicts, changed: () => void }} page
-   * @param {{ fixed?: string[], added?: string[], store?: (added: string[]) => void }} start `fixed` has the allergens that the order already avoids.
+   * @param {{ fixed?: string[], added?: string[] }} start `fixed` has the allergens that the order already avoids.
    */
-  constructor(page, { fixed = [], added = [], store }) {
+  constructor(page, { fixed = [], added = [] }) {
     this.page = page;
     this.fixed = fixed;
     this.added = added;
-    this.store = store;
   }
 
   get avoid() {
@@ -44,7 +43,6 @@ export class Guard {
   drawPanel() {
     const toggle = (/** @type {string} */ tag) => {
       this.added = toggleTag(this.added, tag);
-      this.store?.(this.added);
       this.page.changed();
     };
     const hasAllergy = this.avoid.length > 0;
@@ -78,7 +76,7 @@ export class Guard {
         (!found || !line.isNew) && drawMark(found),
         (lines.length > 1 || line.exempt.length > 0) && drawOthersButton(this.avoid, line.exempt, setExempt),
       ];
-      return line.draw(changed, () => lines.splice(n, 1), conflicts, marks);
+      return line.draw(changed, () => lines.splice(n, 1), marks);
     };
     return [
       drawBand(whole),

@@ -1,7 +1,6 @@
 // A line of the basket for an item that an order already has. Unless it is edited, the item is sent back exactly as it came.
 
 /** @import { OfferView, OrderView } from "kitchen-api" */
-/** @import { Conflicts } from "./conflicts.js" */
 
 import { h } from "../dom.js";
 import { labelStatement } from "../statement.js";
@@ -69,16 +68,15 @@ export class KeptLine extends Line {
   /**
    * @param {() => void} changed
    * @param {() => void} remove
-   * @param {Conflicts} conflicts
    * @param {unknown} marks
    */
-  draw(changed, remove, conflicts, marks) {
+  draw(changed, remove, marks) {
     const {
       fields: { options = [], note },
       names,
       isFixed,
     } = this.kept;
-    if (!isFixed) return super.draw(changed, remove, conflicts, marks);
+    if (!isFixed) return super.draw(changed, remove, marks);
     const wishes = [
       names.size,
       ...options.map((option, n) => describeChoice(names.options[n] ?? option.id, option)),

@@ -30,13 +30,27 @@ export class Line {
   /** @param {OfferView} offer */
   constructor(offer) {
     this.offer = offer;
-    this.sizes = Object.entries(offer.sizes ?? {}).sort(([, a], [, b]) => (a.surcharge ?? 0) - (b.surcharge ?? 0));
-    this.options = Object.entries(offer.options ?? {}).sort(([a, one], [b, other]) =>
-      compareNames(one.title || a, other.title || b),
-    );
     // A size that costs the dish's own price stands for the dish without a size.
     this.usualSize = (offer.price && this.sizes.find(([, size]) => !size.surcharge && !size.sold_out)?.[0]) ?? "";
     this.size = this.usualSize;
+  }
+
+  get sizes() {
+    return Object.entries(this.offer.sizes ?? {}).sort(([, a], [, b]) => (a.surcharge ?? 0) - (b.surcharge ?? 0));
+  }
+
+  get options() {
+    return Object.entries(this.offer.options ?? {}).sort(([a, one], [b, other]) =>
+      compareNames(one.title || a, other.title || b),
+    );
+  }
+
+  /**
+   * Takes the dish's present prices and allergens. A dish that has left the menu stays, and the kitchen refuses it.
+   * @param {Map<string, OfferView>} offers
+   */
+  followMenu(offers) {
+    this.offer = offers.get(this.offer.recipe) ?? this.offer;
   }
 
   get hasChoices() {
@@ -67,7 +81,7 @@ export class Line {
   sumPrice() {
     const { price, sizes, options } = this.offer;
     const toppings = [...this.choices].map(([id, { quantity, part }]) =>
-      Math.ceil((quantity * (options?.[id].surcharge ?? 0)) / (part === "whole" ? 1 : 2)),
+      Math.ceil((quantity * (options?.[id]?.surcharge ?? 0)) / (part === "whole" ? 1 : 2)),
     );
     return (
       this.count *
@@ -114,15 +128,14 @@ export class Line {
   /**
    * @param {() => void} changed
    * @param {() => void} remove
-   * @param {Conflicts} conflicts
    * @param {unknown} marks The line's allergy.
    */
-  draw(changed, remove, conflicts, marks) {
+  draw(changed, remove, marks) {
     const { offer, count } = this,
       name = nameOffer(offer);
     const chosen = [
       this.size !== this.usualSize && (offer.sizes?.[this.size]?.title || this.size),
-      ...[...this.choices].map(([id, choice]) => describeChoice(offer.options?.[id].title || id, choice)),
+      ...[...this.choices].map(([id, choice]) => describeChoice(offer.options?.[id]?.title || id, choice)),
       this.note && `“${this.note}”`,
     ].filter(Boolean);
     const on = (/** @type {() => unknown} */ edit) => () => {
@@ -131,8 +144,6 @@ export class Line {
     };
     const step = (/** @type {string} */ sign, /** @type {string} */ key, /** @type {() => void} */ act) =>
       h("button.step-count", { type: "button", "aria-label": t(key, { name }), onclick: on(act) }, sign);
-    // The dish may have gained an allergen since it was chosen.
-    const present = conflicts.offers.get(offer.recipe) ?? offer;
     return h(
       "li",
       { key: this.key, class: Line.selected === this && "selected" },
@@ -140,7 +151,7 @@ export class Line {
         "div.row.head",
         {},
         h("b", {}, name),
-        h("span.end", {}, offer.price && formatPrice(this.sumPrice(), offer.price.currency)),
+        h("span.end", {}, offer.price && this.isNew && formatPrice(this.sumPrice(), offer.price.currency)),
       ),
       chosen.length > 0 && h("p", { key: "chosen" }, chosen.join(", ")),
       h(
@@ -164,7 +175,7 @@ export class Line {
       h(
         "small.soft.allergens",
         { key: "allergens" },
-        labelStatement(mergeStatements([present, ...this.listAdded().map(id => stateTopping(present, id))])),
+        labelStatement(mergeStatements([offer, ...this.listAdded().map(id => stateTopping(offer, id))])),
       ),
       marks,
     );
@@ -175,16 +186,11 @@ export class Line {
 export const countItems = lines => lines.reduce((sum, line) => sum + line.count, 0);
 
 /**
- * The total is empty unless all prices have the same currency.
+ * Returns nothing unless all prices have the same currency.
  * @param {Line[]} lines
- * @returns {string}
  */
-export function formatTotal(lines) {
+export function sumLines(lines) {
   const currency = lines[0]?.offer.price?.currency;
-  return currency && lines.every(line => line.offer.price?.currency === currency)
-    ? formatPrice(
-        lines.reduce((sum, line) => sum + line.sumPrice(), 0),
-        currency,
-      )
-    : "";
+  const amount = lines.reduce((sum, line) => sum + line.sumPrice(), 0);
+  return currency && lines.every(line => line.offer.price?.currency === currency) ? { amount, currency } : undefined;
 }

@@ -112,7 +112,7 @@ function drawTopping(line, id, option, conflicts, on) {
     : offer.price && option.surcharge
       ? formatPrice(option.surcharge, offer.price.currency)
       : "";
-  const allergens = describeStatement(stateTopping(conflicts.offers.get(offer.recipe) ?? offer, id), []);
+  const allergens = describeStatement(stateTopping(offer, id), []);
   const toggle = () => {
     if (!choices.delete(id)) choices.set(id, { quantity: Math.min(1, countMax(option)), part: "whole" });
     line.lastTopping = [...choices.keys()].at(-1) ?? "";

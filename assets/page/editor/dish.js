@@ -28,7 +28,12 @@ export function drawDish(draft, dish) {
     h(
       "div.fields",
       {},
-      drawName(draft, dish, 100),
+      drawName(
+        draft,
+        dish,
+        100,
+        Object.values(draft.menu.dishes).filter(other => other.category === dish.category),
+      ),
       field(
         t("field.price"),
         moneyInput(

@@ -3,9 +3,9 @@
 /** @import { Draft, Fields } from "./draft.js" */
 
 import { h } from "../dom.js";
-import { amountsInput, field, numberInput, textInput, timeInput } from "../fields.js";
+import { amountsInput, field, numberInput, timeInput } from "../fields.js";
 import { t } from "../text.js";
-import { compareNames, countMinorDigits } from "../words.js";
+import { compareNames, countMinorDigits, fold } from "../words.js";
 
 /** The times of a pizza, each with the unit in which it is edited. */
 export const TIMES = /** @type {const} */ ({
@@ -42,16 +42,19 @@ export function moneyInput(amount, currency, set, more = {}) {
  * @param {Draft} draft
  * @param {Fields} entry
  * @param {number} maxlength
+ * @param {Fields[]} [others] The entries whose names it must not have.
  */
-export const drawName = (draft, entry, maxlength) =>
-  field(
-    t("field.title"),
-    textInput(entry.title, title => title && draft.set(entry, "title", title), {
-      name: "title",
-      required: true,
-      maxlength,
-    }),
-  );
+export function drawName(draft, entry, maxlength, others = []) {
+  const oninput = (/** @type {{ target: HTMLInputElement }} */ { target }) => {
+    const title = target.value.trim();
+    const isTaken = others.some(other => other !== entry && fold(other.title ?? "") === fold(title));
+    target.setCustomValidity(isTaken ? t("editor.name_taken") : "");
+    if (title && !isTaken) draft.set(entry, "title", title);
+    if (isTaken) target.reportValidity();
+  };
+  const input = { name: "title", value: entry.title, required: true, maxlength, autocomplete: "off", oninput };
+  return field(t("field.title"), h("input", input));
+}
 
 /**
  * @param {Draft} draft

@@ -8,10 +8,12 @@ import { openFinder } from "../finder.js";
 import { listItems, toDish } from "../items.js";
 import { describeAllergy } from "../allergy.js";
 import { openModal } from "../modal.js";
+import { drawGuestLink } from "../qr.js";
+import { followOrder, rememberOrder } from "../reads.js";
 import { t, translate } from "../text.js";
 import { drawTicket } from "../ticket.js";
-import { formatPrice, formatTime, nameDestination, nameOrder } from "../words.js";
-import { ask, send } from "./api.js";
+import { formatTime, formatTotal, nameDestination, nameOrder } from "../words.js";
+import { ask, page, send } from "./api.js";
 import { confirmChange, settleOrder } from "./remote.js";
 
 /** @typedef {Map<string, string | undefined>} Titles The titles of the dishes, by recipe. */
@@ -44,23 +46,42 @@ export const addTitles = (order, titles) => ({
  * @param {Titles} titles
  */
 export function showOrder(order, titles) {
-  const modal = openModal("office-order", t("orders.one", { order: nameOrder(order) }));
+  const modal = openModal("office-order", t("orders.one", { order: nameOrder({ ...order, guest_name: "" }) }));
+  const state = { asking: "", fault: "" };
+  rememberOrder(order);
+  modal.follow(() => modal.draw(...drawOrder(followOrder(order), titles, modal, state)));
+}
+
+/**
+ * @param {OrderView} order
+ * @param {Titles} titles
+ * @param {ReturnType<typeof openModal>} modal
+ * @param {{ asking: string, fault: string }} state `asking` is the action that waits for its confirmation.
+ */
+function drawOrder(order, titles, modal, state) {
   const named = addTitles(order, titles);
   const isOpen = ["new", "in_progress"].includes(order.classic_status);
   const [action, route] = isOpen ? ["cancel_order", "cancellation"] : ["erase_guest", "erasure"];
+  const isAsking = state.asking === action;
   const facts = [
+    order.guest_name,
     translate("order", order.status),
     order.kitchen_name,
     formatTime(order.promised_at),
     nameDestination(order),
     order.phone,
     order.reference,
-    order.total && formatPrice(order.total.amount, order.total.currency),
+    formatTotal(order.total),
   ];
   const carryOut = async () => {
     const { json, fault } = await send("POST", `/v1/orders/${order.id}/${route}`, {});
-    if (fault) draw(false, fault);
-    else showOrder(json, titles);
+    Object.assign(state, { asking: "", fault });
+    if (json) rememberOrder(json);
+    page.redraw();
+  };
+  const askFirst = () => {
+    Object.assign(state, { asking: action, fault: "" });
+    page.redraw();
   };
   const amend = () => {
     modal.close();
@@ -75,23 +96,22 @@ export function showOrder(order, titles) {
     };
     return h("button", { name: way, onclick }, t(`remote.${way}`));
   };
-  const draw = (isAsking = false, fault = "") =>
-    modal.draw(
-      h("p.soft", {}, facts.filter(Boolean).join(" · ")),
-      drawTicket({ dishes: listItems(named).map(toDish), ...describeAllergy(named) }),
-      isOpen && order.cancel_requested && h("p.warn", {}, translate("order", "cancelling")),
-      isAsking && h("p.warn", {}, t(`action.${action}.note`)),
-      fault ? h("p.bad", { role: "alert" }, fault) : false,
-      h(
-        "div.row",
-        { key: String(isAsking) },
-        !isAsking && (isOpen || order.status === "READY") && h("button", { onclick: amend }, t("allergy.add")),
-        !isAsking && order.status === "READY" && [settle("collect"), settle("write_off")],
-        isAsking
-          ? h("button.danger", { "data-tap": order.id, onclick: carryOut }, t("dialog.confirm"))
-          : h("button.bad", { onclick: () => draw(true) }, t(`action.${action}`)),
-        h("button.end", { onclick: modal.close }, t("dialog.close")),
-      ),
-    );
-  draw();
+  return [
+    h("p.soft", {}, facts.filter(Boolean).join(" · ")),
+    drawTicket({ dishes: listItems(named).map(toDish), ...describeAllergy(named) }),
+    isOpen && order.cancel_requested && h("p.warn", {}, translate("order", "cancelling")),
+    isAsking && h("p.warn", {}, t(`action.${action}.note`)),
+    state.fault ? h("p.bad", { role: "alert" }, state.fault) : false,
+    (isOpen || order.status === "READY") && drawGuestLink(order),
+    h(
+      "div.row",
+      { key: String(isAsking) },
+      !isAsking && (isOpen || order.status === "READY") && h("button", { onclick: amend }, t("allergy.add")),
+      !isAsking && order.status === "READY" && [settle("collect"), settle("write_off")],
+      isAsking
+        ? h("button.danger", { "data-tap": order.id, onclick: carryOut }, t("dialog.confirm"))
+        : order.status !== "READY" && h("button.bad", { onclick: askFirst }, t(`action.${action}`)),
+      h("button.end", { onclick: modal.close }, t("dialog.close")),
+    ),
+  ];
 }

@@ -4,13 +4,13 @@
 
 import { h } from "../dom.js";
 import { t } from "../text.js";
-import { formatTime } from "../words.js";
+import { formatTotal } from "../words.js";
 import { ask, page, read } from "./api.js";
 import { drawStatus } from "./lists.js";
 import { KitchenSearch } from "./search.js";
 
 const search = new KitchenSearch();
-/** @type {{ id: string, draw: (menu: any) => unknown } | null} */
+/** @type {{ id: string, form: import("../counter/form.js").Counter } | null} */
 let counter = null;
 
 /**
@@ -26,7 +26,9 @@ export async function load(id) {
   if (counter?.id !== kitchen.id)
     counter = {
       id: kitchen.id,
-      draw: (await import("../counter/form.js")).createCounter(askFor(kitchen.id), () => page.redraw()),
+      form: new (await import("../counter/form.js")).Counter(askFor(kitchen.id), () => page.redraw(), {
+        kitchen: kitchen.id,
+      }),
     };
   return { kitchen, menu: await read(`/v1/menu?kitchen=${name}`), canChange: !found };
 }
@@ -35,11 +37,10 @@ export async function load(id) {
 export function draw(data) {
   if ("found" in data) return drawChoice(data.found);
   const {
-      kitchen: { name },
-      menu,
-      canChange,
-    } = data,
-    opensAt = menu.hours?.opens_at;
+    kitchen: { name },
+    menu,
+    canChange,
+  } = data;
   return [
     h(
       "div.row.title",
@@ -47,19 +48,26 @@ export function draw(data) {
       h("h2", {}, t("office.order_for", { name })),
       canChange && h("a", { href: "#counter" }, t("office.other_kitchen")),
     ),
-    opensAt && h("p.warn", {}, t("office.opens", { time: formatTime(opensAt) })),
-    h("div", { key: "counter" }, counter?.draw(menu)),
+    h("div", { key: "counter" }, counter?.form.draw(/** @type {any} */ (menu), /** @type {any} */ (menu.hours))),
   ];
 }
 
 /**
- * Returns a function like `ask`, which adds the kitchen to each new order.
+ * Returns a function like `ask`, which adds the kitchen to each new order. The backend has no `expected_total`, so a quote checks that.
  * @param {string} kitchen
  */
 const askFor =
   kitchen =>
-  (/** @type {string} */ path, /** @type {{ method?: string, body?: object }} */ options = {}) =>
-    ask(path, options.method === "PUT" ? { ...options, body: { ...options.body, kitchen } } : options);
+  async (/** @type {string} */ path, /** @type {{ method?: string, body?: any }} */ options = {}) => {
+    if (options.method !== "PUT") return ask(path, options);
+    const { expected_total, ...order } = options.body;
+    const body = { ...order, kitchen };
+    // The order itself names the cause of a refusal.
+    const total = (await ask("/v1/quotes", { body }).catch(() => null))?.json.total;
+    if (expected_total && total && formatTotal(total) !== formatTotal(expected_total))
+      throw Object.assign(new Error("the prices have changed"), { problem: { total } });
+    return ask(path, { ...options, body });
+  };
 
 /** @param {OverviewPage} found */
 const drawChoice = found => [

@@ -10,6 +10,8 @@ import { t } from "../text.js";
 import { compareNames, formatPrice } from "../words.js";
 import { ask, page, relayTo } from "./api.js";
 
+const REREAD_MS = 5_000;
+
 /** @typedef {ReturnType<typeof relayTo>} Send */
 /** @typedef {(change: () => Promise<unknown>) => () => Promise<void>} Act Makes the handler for a button. */
 
@@ -65,7 +67,7 @@ export function confirmChange(title, note, change) {
 }
 
 /**
- * Reads the data at the start, and again after each change.
+ * Reads the data at the start, after each change, and from time to time.
  * @template T
  * @param {string} title
  * @param {() => Promise<T>} load
@@ -75,6 +77,7 @@ function openDialog(title, load, drawData) {
   const modal = openModal("remote", title);
   /** @type {{ data: T | null, fault: string, isBusy: boolean }} */
   const state = { data: null, fault: "", isBusy: false };
+  let readAt = performance.now();
   const draw = () =>
     modal.draw(
       h("div", { key: "data", inert: state.isBusy }, state.data ? drawData(state.data, act) : null),
@@ -85,6 +88,7 @@ function openDialog(title, load, drawData) {
   /** @type {Act} */
   const act = change => async () => {
     Object.assign(state, { fault: "", isBusy: true });
+    readAt = performance.now();
     draw();
     try {
       await change();
@@ -96,6 +100,14 @@ function openDialog(title, load, drawData) {
     draw();
     page.reload();
   };
+  modal.follow(async () => {
+    if (state.isBusy || performance.now() < readAt + REREAD_MS) return;
+    const own = (readAt = performance.now());
+    const data = await load().catch(() => null);
+    if (!data || state.isBusy || own !== readAt) return;
+    Object.assign(state, { data, fault: state.data ? state.fault : "" });
+    draw();
+  });
   act(async () => {})();
   return modal;
 }
@@ -110,11 +122,8 @@ const drawClose = modal => h("div.row", { key: "close" }, h("button.end", { oncl
 async function openHours(title, send) {
   const { createHours } = await import("../setup/hours.js");
   const modal = openModal("remote-hours", title);
-  const draw = () => (modal.isOpen() ? modal.draw(drawForm(), drawClose(modal)) : clearInterval(timer));
-  const drawForm = createHours(send, draw);
-  // A form that has not been drawn for a while reads its data again.
-  const timer = setInterval(draw, 500);
-  draw();
+  const drawForm = createHours(send, () => page.redraw());
+  modal.follow(() => modal.draw(drawForm(), drawClose(modal)));
 }
 
 /**

@@ -13,7 +13,12 @@ const MISHAPS_SHOWN = 5;
 /** @param {KitchenReport} report */
 export function drawWaste({ waste }) {
   const name = (/** @type {WasteCause} */ it) =>
-    it.device ?? h("span.soft", {}, t(it.is_cause_known ? "report.no_device" : "report.unknown"));
+    it.device ??
+    h(
+      "span.soft",
+      {},
+      t(it.is_cause_known ? "report.no_device" : "report.unknown", { variant: it.is_cause_known && it.reason }),
+    );
   return (
     waste.length > 0 &&
     drawPanel(

@@ -8,7 +8,7 @@ import { confirm } from "../dialog.js";
 import { h } from "../dom.js";
 import { store } from "../store.js";
 import { t } from "../text.js";
-import { send } from "./form.js";
+import { readSettings, send } from "./form.js";
 
 /** @type {Record<string, string>} */
 const PLACES = {
@@ -22,7 +22,6 @@ const PLACES = {
   alerts: "setup/alerts",
   pizza: "counter",
 };
-const SETTINGS = "/v1/kitchen/settings";
 const HIDDEN = "checklist-hidden";
 
 /** @type {{ checklist?: Checklist, kitchen?: { demo_url?: string } }} */
@@ -35,10 +34,11 @@ const data = /** @type {any} */ (store);
 function drawGuardAnswer(isGuarded) {
   const label = t(isGuarded ? "checklist.guard.yes" : "checklist.guard.no");
   const answer = async () => {
-    const body = { ...(await send(SETTINGS)), guarded_cell: isGuarded, guard_declared: true };
+    const { stored, path } = await readSettings();
+    const body = { ...stored, guarded_cell: isGuarded, guard_declared: true };
     const after = async () => (data.checklist = await send("/v1/checklist"));
     const note = isGuarded && t("checklist.guard.yes.note");
-    const choice = { label, note, path: SETTINGS, method: "PUT", body, unsigned: true, danger: isGuarded, after };
+    const choice = { label, note, path, method: "PUT", body, unsigned: true, danger: isGuarded, after };
     confirm(t("checklist.guard"), [choice], [t("checklist.guard.note")]);
   };
   return h("button", { key: label, onclick: () => tapOnce(label, answer) }, label);

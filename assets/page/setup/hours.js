@@ -2,10 +2,12 @@
 
 /** @import { HoursView, KitchenView } from "kitchen-api" */
 
+import { isSame } from "../addendum.js";
 import { h } from "../dom.js";
 import { field, textInput, tick, timeInput } from "../fields.js";
 import { Form } from "../form.js";
 import { locale, t } from "../text.js";
+import { minutes } from "../words.js";
 
 /** @typedef {{ key: string, periods: string[][] }} Day A weekday or a date, with the opening and closing time of each period. */
 
@@ -37,18 +39,57 @@ const writeDays = days =>
 /** @typedef {(path: string, method?: string, body?: object) => Promise<any>} Send Calls the kitchen's API. */
 /** @typedef {Form<Awaited<ReturnType<typeof readHours>>>} HoursForm */
 
+/** @typedef {{ isAlwaysOpen: boolean, lastOrderMs: number, weekly: Day[], exceptions: Day[] }} Fields */
+/** @typedef {Record<string, any>} Parts The values that can be changed one by one: each weekday, each date and the two other fields. */
+
+/** @param {Parts} parts */
+const toFields = ({ isAlwaysOpen, lastOrderMs, ...days }) => ({
+  isAlwaysOpen,
+  lastOrderMs,
+  weekly: WEEKDAYS.map(day => readDay(day, days[day] ?? [])),
+  exceptions: Object.keys(days)
+    .filter(key => !WEEKDAYS.includes(key) && days[key])
+    .sort()
+    .map(date => readDay(date, days[date])),
+});
+
+/**
+ * @param {Fields} fields
+ * @returns {Parts}
+ */
+const toParts = ({ isAlwaysOpen, lastOrderMs, weekly, exceptions }) => ({
+  isAlwaysOpen,
+  lastOrderMs,
+  ...writeDays([...weekly, ...exceptions]),
+});
+
 /** @param {Send} send */
 async function readHours(send) {
   /** @type {[HoursView, KitchenView]} */
-  const [{ hours, orders_outside }, { time_zone }] = [await send(PATH), await send("/v1/kitchen")];
-  return {
+  const [{ hours, orders_outside, version }, { time_zone }] = [await send(PATH), await send("/v1/kitchen")];
+  const weekly = hours?.weekly ?? Object.fromEntries(WEEKDAYS.map(day => [day, ["11:00-22:00"]]));
+  const fields = toFields({
     isAlwaysOpen: !hours,
-    zone: time_zone,
-    outside: orders_outside?.length ?? 0,
     lastOrderMs: hours?.last_order_ms ?? 0,
-    weekly: WEEKDAYS.map(day => readDay(day, hours ? (hours.weekly[day] ?? []) : ["11:00-22:00"])),
-    exceptions: Object.entries(hours?.exceptions ?? {}).map(([date, periods]) => readDay(date, periods)),
-  };
+    ...weekly,
+    ...hours?.exceptions,
+  });
+  const path = version ? `${PATH}?version=${version}` : PATH;
+  return { ...fields, read: toParts(fields), path, zone: time_zone, outside: orders_outside?.length ?? 0 };
+}
+
+/** The first of January 2024 was a Monday. */
+const nameWeekday = (/** @type {number} */ n) => WEEKDAY.format(Date.UTC(2024, 0, 1 + n));
+
+/**
+ * @param {string} key
+ * @param {any} value
+ */
+function describePart(key, value) {
+  if (key === "isAlwaysOpen") return t(value ? "hours.always_open" : "hours.not_always_open");
+  if (key === "lastOrderMs") return `${t("hours.last_order")}: ${minutes(value)}`;
+  const name = WEEKDAYS.includes(key) ? nameWeekday(WEEKDAYS.indexOf(key)) : key;
+  return `${name}: ${value ? value.join(", ") || t("hours.closed") : t("hours.as_usual")}`;
 }
 
 /**
@@ -57,17 +98,31 @@ async function readHours(send) {
  * @param {() => void} changed
  */
 export function createHours(send, changed) {
+  /** @type {HoursForm} */
   const form = new Form(
     "office.hours",
-    () => readHours(send),
-    ({ isAlwaysOpen, weekly, exceptions, lastOrderMs }) =>
-      isAlwaysOpen
-        ? send(PATH, "DELETE", {})
-        : send(PATH, "PUT", {
-            weekly: writeDays(weekly),
-            exceptions: writeDays(exceptions),
-            last_order_ms: lastOrderMs,
-          }),
+    {
+      read: () => readHours(send),
+      write: ({ path, isAlwaysOpen, weekly, exceptions, lastOrderMs }) =>
+        isAlwaysOpen
+          ? send(path, "DELETE", {})
+          : send(path, "PUT", {
+              weekly: writeDays(weekly),
+              exceptions: writeDays(exceptions),
+              last_order_ms: lastOrderMs,
+            }),
+      merge(typed, present) {
+        const listChanges = (/** @type {Parts} */ parts) =>
+          Object.keys({ ...typed.read, ...parts })
+            .filter(key => !isSame(parts[key], typed.read[key]))
+            .map(key => /** @type {const} */ ([key, parts[key]]));
+        const fields = toFields({ ...present.read, ...Object.fromEntries(listChanges(toParts(typed))) });
+        return {
+          data: { ...present, ...fields },
+          changes: listChanges(present.read).map(part => describePart(...part)),
+        };
+      },
+    },
     changed,
   );
   return () => drawHours(form);
@@ -189,8 +244,7 @@ const drawHours = form =>
             "tbody",
             {},
             data.weekly.map((day, n) => {
-              // The first of January 2024 was a Monday.
-              const name = WEEKDAY.format(Date.UTC(2024, 0, 1 + n));
+              const name = nameWeekday(n);
               return h("tr", {}, h("th", { scope: "row" }, name), drawPeriods(form, day, name));
             }),
             data.exceptions.map(day => drawException(form, day, data.exceptions)),

@@ -1,12 +1,12 @@
-// The form for the kitchen's settings. It sends back only its own changes, so that those of others stay.
+// The form for the kitchen's settings.
 
+import { isSame } from "../addendum.js";
 import { h } from "../dom.js";
-import { amountsInput, field, numberInput, selectInput, textInput, tick, timeInput } from "../fields.js";
+import { UNITS, amountsInput, field, numberInput, selectInput, textInput, tick, timeInput } from "../fields.js";
 import { Form } from "../form.js";
 import { t } from "../text.js";
-import { changed, send } from "./form.js";
+import { changed, readSettings, send } from "./form.js";
 
-const PATH = "/v1/kitchen/settings";
 /** The API omits these settings while they have their defaults. */
 const OMITTED = {
   overdue_ms: 7_200_000,
@@ -51,22 +51,39 @@ const GROUPS = {
   },
 };
 
-const readSettings = async () => ({
-  values: /** @type {Record<string, any>} */ ({ ...OMITTED, ...(await send(PATH)) }),
-  changes: /** @type {Record<string, unknown>} */ ({}),
-});
+/**
+ * @param {string} name
+ * @param {any} value
+ */
+function describeSetting(name, value) {
+  const unit = Object.values(GROUPS).find(group => name in group)?.[name];
+  const text = unit ? `${value / UNITS[unit]} ${t(`unit.${unit}`)}` : JSON.stringify(value).replaceAll('"', "");
+  return `${t(`setting.${name}`)}: ${text}`;
+}
 
 const form = new Form(
   "settings.title",
-  readSettings,
-  async ({ changes }) => send(PATH, "PUT", { ...(await send(PATH)), ...changes }),
+  {
+    read: async () => ({ ...(await readSettings()), changes: /** @type {Record<string, unknown>} */ ({}) }),
+    write: ({ path, stored, changes }) => send(path, "PUT", { ...stored, ...changes }),
+    merge({ stored, changes }, present) {
+      /** @type {Record<string, unknown>} */
+      const before = { ...OMITTED, ...stored };
+      const others = Object.entries({ ...OMITTED, ...present.stored }).filter(
+        ([name, now]) => !isSame(now, before[name]),
+      );
+      return { data: { ...present, changes }, changes: others.map(([name, now]) => describeSetting(name, now)) };
+    },
+  },
   changed,
 );
 
 export const drawSettings = () =>
-  form.draw(({ values, changes }) => {
+  form.draw(({ stored, changes }) => {
+    /** @type {Record<string, any>} */
+    const values = { ...OMITTED, ...stored, ...changes };
     const setter = (/** @type {string} */ name) => (/** @type {unknown} */ value) => {
-      changes[name] = value ?? values[name];
+      changes[name] = value ?? stored[name];
       form.noteEdit();
     };
     const draw = (/** @type {string} */ group) =>

@@ -63,13 +63,17 @@ function convert({ id, unit: known = "" }, count) {
 
 const form = new Form(
   "stock.title",
-  readStock,
-  async ({ items, counts }) => {
-    const isFilled = (/** @type {IngredientView} */ { id }) =>
-      Object.values(counts.get(id) ?? {}).some(value => value !== undefined);
-    const all = items.filter(isFilled).map(item => [item.id, convert(item, counts.get(item.id) ?? {})]);
-    for (let start = 0; start < all.length; start += ROWS_MAX)
-      await send("/v1/ingredients/counts", "POST", { counts: Object.fromEntries(all.slice(start, start + ROWS_MAX)) });
+  {
+    read: readStock,
+    write: async ({ items, counts }) => {
+      const isFilled = (/** @type {IngredientView} */ { id }) =>
+        Object.values(counts.get(id) ?? {}).some(value => value !== undefined);
+      const all = items.filter(isFilled).map(item => [item.id, convert(item, counts.get(item.id) ?? {})]);
+      for (let start = 0; start < all.length; start += ROWS_MAX)
+        await send("/v1/ingredients/counts", "POST", {
+          counts: Object.fromEntries(all.slice(start, start + ROWS_MAX)),
+        });
+    },
   },
   changed,
 );

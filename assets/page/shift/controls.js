@@ -21,7 +21,7 @@ function drawHoldButton(text, isForWalk = false) {
     walkHold = isForWalk ? "asked" : null;
     holdAll(isForWalk);
   };
-  return h("button.danger", { key: "hold", disabled: !may("/v1/kitchen/hold"), onclick: hold }, t(text));
+  return may("/v1/kitchen/hold") && h("button.danger", { key: "hold", onclick: hold }, t(text));
 }
 
 export const drawWalkHoldButton = () => drawHoldButton("todo.hold", true);

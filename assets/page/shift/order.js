@@ -16,22 +16,23 @@ import {
 } from "../actions.js";
 import { drawAddendumButton } from "../allergy-actions.js";
 import { describeAllergy } from "../allergy.js";
+import { hasRules } from "../data.js";
 import { h, patch } from "../dom.js";
 import { isStopped } from "../headline.js";
 import { listItems, toDish } from "../items.js";
 import { labelButton } from "../labels.js";
-import { ask } from "../link.js";
-import { canUndo, findOrder } from "../store.js";
+import { followPage } from "../modal.js";
+import { drawGuestLink } from "../qr.js";
+import { followOrder, rememberOrder } from "../reads.js";
+import { drawSteadily } from "../steady.js";
+import { canUndo } from "../store.js";
 import { t, translate } from "../text.js";
 import { drawAllergy, drawNotes, drawWishes } from "../ticket.js";
-import { formatTime, nameDestination, nameOrder, tone } from "../words.js";
+import { formatTime, formatTotal, nameDestination, nameOrder, tone } from "../words.js";
+import { Correction } from "./correct.js";
 import { handOut } from "./hand-out.js";
 
 const dialog = /** @type {HTMLDialogElement} */ (document.getElementById("order"));
-/** An order that no list of the page has is read at this interval. */
-const READ_MS = 1_000;
-/** @type {{ order: Order, stage: string, readAt: number } | null} */
-let shown = null;
 
 const findStage = (/** @type {Order} */ { status }) => (["ACCEPTED", "IN_PROGRESS"].includes(status) ? "OPEN" : status);
 
@@ -40,30 +41,19 @@ dialog.addEventListener("click", ({ target }) => target instanceof HTMLButtonEle
   capture: true,
 });
 
-/** @param {Order} order */
+/**
+ * The dialog closes once its order is ready, handed out or cancelled, because its actions then change.
+ * @param {Order} order
+ */
 export function openOrder(order) {
-  shown = { order, stage: findStage(order), readAt: -Infinity };
+  rememberOrder(order);
   dialog.showModal();
-  redrawOrder();
-  /** @type {HTMLElement | null} */ (dialog.querySelector(".close"))?.focus();
-}
-
-/** Closes the dialog once its order is ready, handed out or cancelled, because its actions then change. */
-export function redrawOrder() {
-  if (!dialog.open || !shown) return;
-  const own = shown;
-  const listed = findOrder(own.order.id);
-  if (listed) own.order = listed;
-  else if (performance.now() > own.readAt + READ_MS) {
-    own.readAt = performance.now();
-    // The page's headline reports a lost connection.
-    ask(`/v1/orders/${own.order.id}?consistency=stale`).then(
-      ({ json }) => Object.assign(own, { order: json }),
-      () => {},
-    );
-  }
-  if (findStage(own.order) === own.stage) patch(dialog, [drawOrder(own.order)]);
-  else dialog.close();
+  followPage(dialog, () => {
+    const present = followOrder(order);
+    if (findStage(present) === findStage(order)) drawSteadily(() => patch(dialog, [drawOrder(present)]));
+    else dialog.close();
+  });
+  /** @type {HTMLElement | null} */ (dialog.querySelector(".close"))?.focus({ preventScroll: true });
 }
 
 /** @param {Order} order */
@@ -90,6 +80,7 @@ function drawOrder(order) {
     "div",
     { key: order.id },
     h("h2", { id: "order-title" }, t("orders.one", { order: nameOrder(order) })),
+    order.total && h("p.total", { key: "total" }, h("b", {}, t("orders.total", { total: formatTotal(order.total) }))),
     h("p.soft", {}, facts.filter(Boolean).join(" · ")),
     drawAllergy(describeAllergy(order)),
     h(
@@ -99,6 +90,9 @@ function drawOrder(order) {
     ),
     drawNotes(describeAllergy(order)),
     h("div.row", { key: "buttons" }, drawActions(order), h("button.close.end", {}, t("dialog.close"))),
+    ["OPEN", "READY"].includes(findStage(order)) &&
+      may(`/v1/orders/${order.id}/guest-link`, "GET") &&
+      drawGuestLink(order),
   );
 }
 
@@ -111,12 +105,17 @@ function drawActions(order) {
   const drawTap = (/** @type {string} */ label, /** @type {(order: Order) => void} */ act) =>
     may(`${path}/collection`) &&
     h("button.main", { "data-tap": JSON.stringify([order.id, order.allergy]), onclick: () => act(order) }, label);
+  const correct =
+    may(path, "PATCH") &&
+    hasRules(12) &&
+    h("button.correct", { onclick: () => new Correction(order) }, t("orders.correct"));
   const [pizza] = order.pizzas;
   switch (findStage(order)) {
     case "OPEN":
       return [
         may(`${path}/items`, "PUT") && h("button.main.edit", { onclick: () => editOrder(order) }, t("orders.edit")),
         drawAddendumButton(order),
+        correct,
         timeline,
         may(`${path}/cancellation`) && h("button.bad", { onclick: () => cancelOrder(order) }, t("action.cancel_order")),
       ];
@@ -124,12 +123,12 @@ function drawActions(order) {
       return [
         drawTap(t("todo.hand_out"), handOut),
         drawAddendumButton(order),
+        correct,
         pizza && labelButton(order),
         pizza &&
           may(`/v1/pizzas/${pizza.id}/remake`) &&
-          h("button", { onclick: () => rejectReady(order) }, t("todo.reject")),
+          h("button.reject", { onclick: () => rejectReady(order) }, t("todo.reject")),
         timeline,
-        erase,
       ];
     default:
       return [canUndo(order) && drawTap(t("todo.undo", { order: nameOrder(order) }), undoHandOut), timeline, erase];

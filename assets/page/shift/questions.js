@@ -59,7 +59,6 @@ function drawQuestion(incident) {
         key: decision,
         "data-tap": `${id} ${message.values.variant}`,
         class: kind === "allergy_conflict" && decision === "hand_out" ? "bad" : "main",
-        disabled: !may(`/v1/incidents/${id}/decision`),
         onclick: () => decide(incident, decision),
       },
       nameDecision(incident, decision),
@@ -78,10 +77,11 @@ function drawQuestion(incident) {
       message.values.variant === "hold" && drawWalkHoldButton(),
       ingredient &&
         !incident.device &&
+        may("/v1/menu/available") &&
         h("button.main", { key: "stock", onclick: () => aboutArticle("ingredient", ingredient) }, t("todo.stock")),
       kind === "allergen_added" && drawRecipientsButton(incident.recipes ?? []),
       kind === "pizza_taken_out" && drawPizzaLabelButton(incident.pizza),
-      incident.decisions.map(drawDecision),
+      may(`/v1/incidents/${id}/decision`) && incident.decisions.map(drawDecision),
       h(
         "small.soft",
         {},

@@ -4,7 +4,7 @@
 /** @import { Ticket } from "../ticket.js" */
 
 import { may } from "../access.js";
-import { rejectReady, undoHandOut } from "../actions.js";
+import { undoHandOut } from "../actions.js";
 import { drawAddendumButton } from "../allergy-actions.js";
 import { mustStay } from "../allergy.js";
 import { data, readClock } from "../data.js";
@@ -14,7 +14,7 @@ import { labelButton } from "../labels.js";
 import { canUndo } from "../store.js";
 import { t } from "../text.js";
 import { countLines, drawTicket } from "../ticket.js";
-import { clock, formatTime, nameOrder } from "../words.js";
+import { clock, formatTime, formatTotal, nameOrder } from "../words.js";
 import { judgeOpen, judgeReady } from "./age.js";
 import { findOrders } from "./find.js";
 import { handOut } from "./hand-out.js";
@@ -88,7 +88,10 @@ function findWidth(ticket) {
 function drawReadyTicket(order) {
   const ticket = toGridTicket(order),
     { ageMs, hasWaited } = judgeReady(order, readClock()),
-    [pizza] = order.pizzas;
+    [pizza] = order.pizzas,
+    mayHandOut = may(`/v1/orders/${order.id}/collection`);
+  const action = t(mustStay(order) ? "allergy.ask_again" : "todo.hand_out"),
+    details = t("orders.details");
   return h(
     "article.ticket",
     {
@@ -99,27 +102,17 @@ function drawReadyTicket(order) {
     },
     h(
       "button.face.handout",
-      {
-        "data-tap": JSON.stringify(ticket),
-        disabled: !may(`/v1/orders/${order.id}/collection`),
-        onclick: () => handOut(order),
-      },
+      { "data-tap": JSON.stringify(ticket), onclick: () => (mayHandOut ? handOut : openOrder)(order) },
       drawFace(ticket, clock(ageMs)),
       order.reference && h("small.reference", {}, order.reference),
-      h("b.foot", {}, t(mustStay(order) ? "allergy.ask_again" : "todo.hand_out")),
+      h("b.foot", {}, [formatTotal(order.total), mayHandOut && action].filter(Boolean).join(" · ")),
     ),
     h(
       "div.row",
       {},
       drawAddendumButton(order, true),
       pizza && labelButton(order),
-      pizza &&
-        may(`/v1/pizzas/${pizza.id}/remake`) &&
-        h(
-          "button.quiet.reject",
-          { onclick: () => rejectReady(order), title: t("todo.reject"), "aria-label": t("todo.reject") },
-          "…",
-        ),
+      h("button.quiet.details", { onclick: () => openOrder(order), title: details, "aria-label": details }, "…"),
     ),
   );
 }

@@ -63,15 +63,15 @@ function drawPrecaution(tasks) {
   if (unclaimed.length > 0)
     return drawStep(
       "claim",
-      h(
-        "button.main",
-        {
-          "data-tap": unclaimed.map(({ id }) => id).join(),
-          disabled: !may(`/v1/incidents/${unclaimed[0].id}/claim`),
-          onclick: () => tapOnce(label, () => postEach(unclaimed, "claim", () => sign(label))),
-        },
-        label,
-      ),
+      may(`/v1/incidents/${unclaimed[0].id}/claim`) &&
+        h(
+          "button.main",
+          {
+            "data-tap": unclaimed.map(({ id }) => id).join(),
+            onclick: () => tapOnce(label, () => postEach(unclaimed, "claim", () => sign(label))),
+          },
+          label,
+        ),
     );
   // The steps of a rescue begin with the same button.
   if (needsHands() && findPrecaution().variant === "hold") return false;
@@ -116,18 +116,7 @@ function drawPlace(tasks, title) {
       h("div", {}, drawSubject(task)),
     ]),
     !tasks.some(task => task.needs_claim) &&
-      h(
-        "div.row",
-        {},
-        h(
-          "button.main",
-          {
-            "data-tap": label,
-            disabled: !may(`/v1/incidents/${first.id}/decision`),
-            onclick: () => tapOnce(label, answer),
-          },
-          label,
-        ),
-      ),
+      may(`/v1/incidents/${first.id}/decision`) &&
+      h("div.row", {}, h("button.main", { "data-tap": label, onclick: () => tapOnce(label, answer) }, label)),
   );
 }

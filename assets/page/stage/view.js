@@ -144,7 +144,7 @@ export const drawStage = () => [
     drawTools("node", ["kill", "freeze", ...(stage?.can_cut === false ? [] : ["cut"])]),
     drawTools("robot", ["jam", "unplug"]),
     h("button", { onclick: () => post("/power-cut") }, t("demo.power_cut")),
-    h("button", { onclick: () => act(orderPizza) }, t("demo.order")),
+    h("button.order-pizza", { onclick: () => act(orderPizza) }, t("demo.order")),
     h(
       "p.soft.news",
       { role: "status" },

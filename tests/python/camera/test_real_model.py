@@ -77,6 +77,7 @@ class RealModel(Case):
         photos = self.get(f"pizzas/{self.find_pizza()}/photos")["items"]
         rejected, passed = sorted(photos, key=lambda photo: photo["verdict"])
         self.assertEqual([rejected["verdict"], passed["verdict"]], ["FAIL", "PASS"])
+        page.click("button.details")
         page.click("button.reject")
         self.wait_for_photos(page, photos, "dialog[open]", "pizza")
         page.keyboard.press("Escape")

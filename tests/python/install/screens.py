@@ -212,3 +212,42 @@ def new_kitchen_shows_checklist_until_it_is_set_up(network):
     # The page's policy blocks its probe of a new node, until the page has reloaded itself.
     faults = [fault for fault in faults if "/readyz' violates" not in fault]
     assert faults == [], faults
+
+
+def head_office_and_each_role_see_only_their_actions(network):
+    (box,), office, faults = kitchen.open_boxes(network, 1), network["office"], []
+    kitchen.pair_devices(network, box)
+    code = kitchen.find_code("backend", office.serve("brigade backend init").output)
+    box.run(f"brigade ctl backend connect {code}")
+    with sync_playwright() as playwright, playwright.chromium.launch(**find_launch_options()) as browser:
+
+        def sign_in(url, token, view):
+            page = open_page(browser.new_context(locale="en-US", ignore_https_errors=True), faults)
+            page.goto(f"{url}/#token={token}")
+            show(page, view)
+            return page
+
+        def open_kitchen(role):
+            token = kitchen.read(box, f"tokens add --name {role}-screen --role {role}")["token"]
+            return sign_in(f"https://{box.address}:7400", token, "whole")
+
+        def open_office(role):
+            token = office.run(f"brigade backend token --role {role} --name {role} 2>/dev/null").split()[-1]
+            return sign_in(f"https://{office.address}:8443", token, "kitchen/main-street")
+
+        viewer, operator = map(open_kitchen, ["viewer", "operator"])
+        head_office, shop = map(open_office, ["operator", "client"])
+        expect(shop.locator("#door")).to_be_visible()
+        kitchen.cook(box, "ready")
+        head_office.click("button[name=drain]")
+        head_office.click("#remote .main")
+        for page in (viewer, operator):
+            expect(page.locator("#headline")).to_contain_text("New orders are stopped")
+            expect(page.locator(".handout")).to_have_count(1)
+        assert viewer.locator("#controls button, button:disabled").count() == 0
+        viewer.click(".handout")
+        expect(viewer.locator("#order[open] button")).to_have_text(["Timeline", "Close"])
+        operator.locator("#controls button", has_text="new orders").click()
+        confirm_dialog(operator)
+        expect(head_office.locator("button[name=drain]")).to_be_visible()
+    assert faults == []

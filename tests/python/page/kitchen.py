@@ -81,6 +81,12 @@ class Kitchen:
             time.sleep(0.1)
         raise TimeoutError("no replica is in charge after 30 s")
 
+    def find_charge(self, api):
+        """Returns the node in charge according to one replica, or None if that has no answer."""
+        with contextlib.suppress(OSError):
+            return (request(f"{api}/v1/kitchen", token=self.token)["in_charge"] or {}).get("node")
+        return None
+
     def wait_for_own_order(self):
         """Waits until the demo has finished its own order. Before that, it ends as soon as a replica dies."""
         assert any("keeps running" in line for line in self.process.stderr), "the demo has ended"

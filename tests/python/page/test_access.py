@@ -59,6 +59,7 @@ def test_revoked_token_is_replaced(kitchen, page):
         "screen_stays_signed_in_until_it_is_revoked",
         "page_opened_by_name_tests_alerts_and_outlives_its_box",
         "new_kitchen_shows_checklist_until_it_is_set_up",
+        "head_office_and_each_role_see_only_their_actions",
     ],
 )
 def test_installed_kitchen(program, scene):

@@ -5,6 +5,7 @@ import re
 from inspection import inspect
 from pages import choose, scan_code, shoot, show
 from playwright.sync_api import expect
+from proxy import run_proxy
 from recipes import copy_recipe
 
 
@@ -47,16 +48,20 @@ def test_guest_follows_code_on_receipt_through_failover(kitchen, visit, new_page
     inspect(guest, "guest")
 
 
-def test_code_on_receipt_has_public_address(start_kitchen, visit, monkeypatch):
-    monkeypatch.setenv("BRIGADE_SITE__GUEST_URL", "https://pizza.example/")
-    page = visit(start_kitchen(orders=0), "counter")
-    page.locator(".dish", has_text="Margherita").click()
-    page.click(".counter .main")
-    expect(page.locator(".receipt a")).to_be_visible()
-    link = scan_code(shoot(page, "public-receipt"))
-    assert link.startswith("https://pizza.example/")
-    page.goto(link.replace("https://pizza.example", page.evaluate("location.origin")))
-    expect(page.locator("main")).to_contain_text("Margherita")
+def test_code_on_receipt_leads_through_proxy(start_kitchen, visit, monkeypatch):
+    with run_proxy() as proxy:
+        monkeypatch.setenv("BRIGADE_SITE__GUEST_URL", f"{proxy.url}/")
+        kitchen = start_kitchen(orders=0, speed=20)
+        proxy.target = kitchen.apis[1]
+        page = visit(kitchen, "counter")
+        page.locator(".dish", has_text="Margherita").click()
+        page.click(".counter .main")
+        expect(page.locator(".receipt a")).to_be_visible()
+        link = scan_code(shoot(page, "public-receipt"))
+        assert link.startswith(proxy.url)
+        page.goto(link)
+        expect(page.locator("main")).to_contain_text(re.compile("Ready.*Margherita"))
+        assert proxy.refused == []
 
 
 def test_head_office_takes_order_that_guest_follows(chain, page):

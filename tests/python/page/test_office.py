@@ -156,7 +156,7 @@ def test_rollback_restores_recipe_that_backend_never_knew(chain, office):
     recipe = {"title": "Funghi", "allergens": ["gluten", "milk"], "oven_program": "funghi-320", "price": new, **times}
     show(office, "changes")
     office.select_option("select[name=group]", "pilot")
-    for bake_ms, selector, outcome in [(0, "[role=alert]", "recipes.funghi.bake_ms"), (8000, ".preview", "1234")]:
+    for bake_ms, selector, outcome in [(0, "[role=alert]", "recipes.funghi.bake_ms"), (8000, ".preview", "12.34")]:
         office.fill("textarea", json.dumps({"recipes": {"funghi": {**recipe, "bake_ms": bake_ms}}}))
         office.click("form button[type=submit]")
         expect(office.locator(selector)).to_contain_text(outcome)
@@ -297,3 +297,20 @@ def test_kitchen_is_run_from_afar(chain, office):
     tap("Save")
     expect(office.locator("#remote-hours [role=status]")).to_have_text("Saved")
     assert read("/v1/kitchen/hours")["hours"]["weekly"]["mon"] == ["11:00-22:00"]
+
+
+def test_ready_order_is_settled_from_afar(chain, office):
+    def read_status(order):
+        return chain.call("GET", f"/v1/orders/{order}")["status"]
+
+    for order, button, outcome in [("fetched", "collect", "COLLECTED"), ("forgotten", "write_off", "FAILED")]:
+        chain.call("PUT", f"/v1/orders/{order}", {"items": ["margherita"], "guest_name": order, "kitchen": "kitchen1"})
+        wait_until("the order is ready", lambda order=order: read_status(order) == "READY")
+        office.click("button.find")
+        office.fill("#finder input", order)
+        office.locator("#finder .found button", has_text=order).click()
+        expect(office.locator("#office-order .qr")).to_be_visible()
+        assert office.locator("#office-order").get_by_role("button", name="Erase").count() == 0
+        office.click(f"#office-order [name={button}]")
+        office.click("#remote .main")
+        wait_until(outcome, lambda order=order, outcome=outcome: read_status(order) == outcome)

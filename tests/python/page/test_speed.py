@@ -73,3 +73,40 @@ def test_picture_of_large_line_is_smooth(start_kitchen, visit, tmp_path):
     shoot(page, "picture-large")
     print(f"picture: {frames:.0f} frames/s with {len(kinds)} devices")
     assert frames >= FRAMES_PER_S_MIN
+
+
+MEASURE_TAPS = """window.taps = [];
+addEventListener("click", ({ timeStamp }) => requestAnimationFrame(() => {
+    const { port1, port2 } = new MessageChannel();
+    port1.onmessage = () => taps.push(performance.now() - timeStamp);
+    port2.postMessage(null);
+}), true)"""
+TAP_MS_MAX = 100
+
+
+def test_taps_are_quick_in_large_kitchen_on_slow_tablet(start_kitchen, visit):
+    kitchen = start_kitchen(orders=0, speed=1)
+    kitchen.put("/v1/kitchen/settings", kitchen.get("/v1/kitchen/settings") | {"open_pizzas_max": 1000})
+    recipe = {key: value for key, value in kitchen.get("/v1/recipes/margherita").items() if key != "version"}
+    for n in range(400):
+        kitchen.put(f"/v1/recipes/dish{n}", recipe | {"title": f"Dish {n}", "category": f"Group {n % 8}"})
+        kitchen.put(f"/v1/orders/o{n}", {"items": [f"dish{n}"], "guest_name": f"Guest {n}"})
+    kitchen.ask("/v1/kitchen/hold", {})
+    page = visit(kitchen, "counter", width=1024, height=768)
+    page.evaluate(MEASURE_TAPS)
+    page.context.new_cdp_session(page).send("Emulation.setCPUThrottlingRate", {"rate": 4})
+    rounds = [
+        ("counter", [".dish >> nth=0", ".topping >> nth=0", ".choices .done", ".step-count >> nth=1"]),
+        ("counter", [".categories button >> nth=2", ".categories button >> nth=0", ".basket .quiet >> nth=0"]),
+        ("whole", [".ticket.order .face >> nth=0", "#order .correct", "#correction [type=button]"]),
+    ]
+    times = {}
+    for view, selectors in rounds * 5:
+        page.evaluate("view => { location.hash = view }", view)
+        for selector in selectors:
+            page.click(selector)
+            wait_for(page, "taps.length > 0")
+            times.setdefault(selector, []).append(page.evaluate("taps.splice(0)[0]"))
+    medians = {selector: round(statistics.median(own)) for selector, own in times.items()}
+    print(f"from a tap to its frame, in ms: {medians}")
+    assert max(medians.values()) < TAP_MS_MAX
