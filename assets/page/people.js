@@ -21,8 +21,8 @@ const ROLES = {
   owner: { role: "admin", root: true },
 };
 
-/** @param {string} name */
-const list = name => (may(`/v1/${name}`, "GET") ? (follow(`/v1/${name}?consistency=stale`)?.items ?? []) : []);
+/** @param {string} path */
+const list = path => (may(path, "GET") ? (follow(`${path}?consistency=stale`)?.items ?? []) : []);
 
 /**
  * Adds an invitation, and shows its code in a dialog.
@@ -179,7 +179,7 @@ const panel = (title, ...content) => h("div.panel", { key: title }, h("h2", {}, 
 
 export function people() {
   /** @type {[TokenView[], InvitationView[]]} */
-  const [tokens, links] = [list("tokens"), list("invitations")];
+  const [tokens, links] = [list("/v1/tokens"), list("/v1/invitations")];
   /** @type {{ id: string, state: string }[]} */
   const devices = /** @type {any} */ (store).devices ?? [];
   const mayInvite = may("/v1/invitations"),

@@ -246,7 +246,7 @@ def head_office_and_each_role_see_only_their_actions(network):
             expect(page.locator(".handout")).to_have_count(1)
         assert viewer.locator("#controls button, button:disabled").count() == 0
         viewer.click(".handout")
-        expect(viewer.locator("#order[open] button")).to_have_text(["Timeline", "Close"])
+        expect(viewer.locator("#order[open] button")).to_have_text(["Show the timeline", "Close"])
         operator.locator("#controls button", has_text="new orders").click()
         confirm_dialog(operator)
         expect(head_office.locator("button[name=drain]")).to_be_visible()

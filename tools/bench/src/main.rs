@@ -184,6 +184,7 @@ struct Figures {
     overload: Option<backend::overload::Figures>,
     #[serde(skip_serializing_if = "Option::is_none")]
     lists: Option<backend::lists::Figures>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     office: Option<backend::office::Figures>,
     #[serde(skip_serializing_if = "Option::is_none")]
     signature: Option<signatures::Cost>,
@@ -258,7 +259,14 @@ impl Args {
         let is_default = self.what.is_empty()
             && !matches!(
                 what,
-                What::Faults | What::Busy | What::Memory | What::Backend | What::Overload | What::Lists | What::Signed
+                What::Faults
+                    | What::Busy
+                    | What::Memory
+                    | What::Backend
+                    | What::Overload
+                    | What::Lists
+                    | What::Office
+                    | What::Signed
             );
         self.what.contains(&what) || is_default
     }

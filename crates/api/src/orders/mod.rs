@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use brigade_types::allergens::Conflict;
+use brigade_types::dish::Price;
 use brigade_types::handover::Destination;
 use brigade_types::item::{read_items, read_optional_items};
 use brigade_types::text::{read_line, read_optional_line};
@@ -26,6 +27,7 @@ use brigade_types::{Item, Millis};
 use crate::Timestamp;
 use crate::backend::place::Place;
 use crate::fields::read_nullable;
+use crate::kitchen::placing::{ContactBody, PreviousBody};
 
 /// A new order. Its ID is in the path or in the `Idempotency-Key` header.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
@@ -91,6 +93,9 @@ pub struct NewOrderBody {
     /// Location of the customer. Only for the main backend.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub place: Option<Place>,
+    /// The total that the guest has been told. Only for a kitchen.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected_total: Option<Price>,
 }
 
 /// The new values of an order. Omitted fields stay as they are.
@@ -129,4 +134,10 @@ pub struct EditBody {
     /// Make a scheduled order as soon as possible.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub asap: bool,
+    /// Corrects the order's guest and destination. Only for a kitchen.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub contact: Option<ContactBody>,
+    /// The values that you last saw. Only for a kitchen.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub previous: Option<PreviousBody>,
 }

@@ -25,15 +25,20 @@ pub async fn balance_books(seed: u64, days: u64) {
         let (messages, export) = read_backend(chain).await;
         let heard = listen(&messages);
         assert_eq!(heard.len(), export.len());
+        let mut faults = Vec::new();
         for order in &export {
             let (last, cents) = &heard[order["id"].as_str().unwrap()];
-            for field in ["status", "kitchen", "daily_number", "items", "total"] {
-                assert_eq!(order[field], last[field], "{field}:\n{order}\n{last}");
+            let fields = ["status", "kitchen", "daily_number", "items", "total"].into_iter();
+            faults.extend(
+                fields.filter(|field| order[field] != last[field]).map(|field| format!("{field}: {order} {last}")),
+            );
+            if is_sold(order) && order["total"]["amount"] != *cents {
+                faults.push(format!("the differences give {cents}: {order}"));
             }
-            assert!(!is_sold(order) || order["total"]["amount"] == *cents, "the differences give {cents}: {order}");
         }
-        let exported = sum_sales(export.iter());
-        assert_eq!(exported, read_reports(chain, story.during.end, days));
+        let exported = sum_sales(&export);
+        let reported = read_reports(chain, story.during.end, days);
+        assert!(faults.is_empty() && exported == reported, "{exported:?}\n{reported:?}\n{}", faults.join("\n"));
         let count = |is_wanted: &dyn Fn(&Value) -> bool| export.iter().filter(|order| is_wanted(order)).count();
         let counts = [
             messages.iter().filter(|message| message["difference"].as_i64().is_some_and(|cents| cents != 0)).count(),
@@ -105,9 +110,9 @@ fn is_sold(order: &Value) -> bool {
     order["status"] == "READY" || order["status"] == "COLLECTED"
 }
 
-fn sum_sales<'a>(orders: impl Iterator<Item = &'a Value>) -> Book {
+fn sum_sales(orders: &[Value]) -> Book {
     let mut book = Book::new();
-    for order in orders.filter(|order| is_sold(order)) {
+    for order in orders.iter().filter(|order| is_sold(order)) {
         *book.entry(order["kitchen"].as_str().unwrap().to_owned()).or_default() +=
             order["total"]["amount"].as_i64().unwrap();
     }

@@ -91,10 +91,13 @@ impl Revision<'_> {
         if row.revision > 0 && edited.is_none() && (before.state, &before.kitchen) == (after.state, &after.kitchen) {
             return String::new();
         }
-        let stays = before.assignment == after.assignment;
         let last_kitchen = before.kitchen.as_ref().or(row.returned_by.as_ref()).filter(|_| !after.state.is_open());
+        let kitchen = after.kitchen.as_ref().or(last_kitchen);
+        let drawn = row.amendment.daily_number.filter(|(assignment, _)| *assignment == after.assignment);
+        let daily_number = drawn.filter(|_| kitchen.is_some()).map(|(_, number)| number);
+        let own_number = Some(row.body.display_number.clone()).filter(|number| !number.is_empty());
         let content = Content {
-            daily_number: row.find_daily_number().filter(|_| stays),
+            daily_number,
             items: row.body.items.iter().map(|item| Item { note: String::new(), ..item.clone() }).collect(),
             sum: row.sum_priced_items(),
             lacks_prices: row.sum_kept_prices().is_none(),
@@ -106,8 +109,8 @@ impl Revision<'_> {
             status: after.state.to_string(),
             wall,
             reason: change.reason.clone().filter(|reason| !reason.is_empty()),
-            kitchen: after.kitchen.as_ref().or(last_kitchen).map(Id::to_string),
-            display_number: row.find_called_number().filter(|_| stays).unwrap_or(row.body.display_number.clone()),
+            kitchen: kitchen.map(Id::to_string),
+            display_number: own_number.or(daily_number.map(|number| number.to_string())).unwrap_or_default(),
             reference: row.body.reference.clone(),
             content: Some(Box::new(content)),
         })
