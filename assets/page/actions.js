@@ -108,7 +108,8 @@ export const undoHandOut = o => tap(titleOrder(o), `/v1/orders/${o.id}/collectio
 /** Opens an order in the counter's basket. */
 export function editOrder(order) {
   rememberOrder(order);
-  store.edit = { order, close() { location.hash = "whole"; } };
+  const back = location.hash === "#tablet" ? "tablet" : "whole";
+  store.edit = { order, close() { if (location.hash === "#counter") location.hash = back; } };
   location.hash = "counter";
 }
 

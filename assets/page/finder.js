@@ -60,7 +60,7 @@ export function openFinder(ask, choose, scope) {
     if (own !== search) return;
     Object.assign(own, { isBusy: true, fault: "" });
     draw();
-    await own.readMore(ask).catch(error => Object.assign(own, { fault: explainFailure(error) }));
+    await own.readMore(ask).catch(error => Object.assign(own, { fault: explainFailure(error, "find.no_response") }));
     own.isBusy = false;
     draw();
   };

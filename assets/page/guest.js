@@ -67,5 +67,5 @@ addEventListener("hashchange", () => location.reload());
 for (;;) {
   await read();
   patch(document.getElementById("main"), draw());
-  await new Promise(resolve => setTimeout(resolve, isUnknown || ["collected", "cancelled"].includes(order?.stage) ? SERVED_ASK_MS : ASK_MS));
+  await new Promise(resolve => setTimeout(resolve, ["collected", "cancelled"].includes(order?.stage) ? SERVED_ASK_MS : ASK_MS));
 }

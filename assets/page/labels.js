@@ -1,5 +1,6 @@
 // Shows and prints the labels of an order. A plain link can't send the token, so the pictures are fetched and embedded.
 
+import { may } from "./access.js";
 import { h, patch } from "./dom.js";
 import { describeFailure } from "./failure.js";
 import { link } from "./link.js";
@@ -7,12 +8,14 @@ import { findOrderOfPizza, nameDish } from "./store.js";
 import { t } from "./text.js";
 import { request } from "./token.js";
 
-export const labelButton = o => h("button.quiet.end", { onclick: () => showLabels(o) }, t("labels.title"));
+const mayPrint = ({ id }) => may(`/v1/pizzas/${id}/label`, "GET");
+
+export const labelButton = o => mayPrint(o.pizzas[0]) && h("button.quiet.end", { onclick: () => showLabels(o) }, t("labels.title"));
 
 /** Offers the label of one pizza, unless it has left its order. */
 export function drawPizzaLabelButton(id) {
   const pizzas = findOrderOfPizza(id)?.pizzas.filter(pizza => pizza.id === id);
-  return pizzas?.length > 0 && h("button.pizza-label", { key: "label", onclick: () => showLabels({ pizzas }) }, t("labels.one"));
+  return pizzas?.length > 0 && mayPrint({ id }) && h("button.pizza-label", { key: "label", onclick: () => showLabels({ pizzas }) }, t("labels.one"));
 }
 
 async function showLabels(order) {

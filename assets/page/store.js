@@ -22,7 +22,7 @@ const READS = [
   // A request scans only 2,000 archived orders, so it must begin with the newest.
   { name: "handout", path: `/v1/orders?status=ready&limit=100&${STALE}`, byEnd: true, gap: 1_000, idle: 10_000, wakes: /order/ },
   { name: "later", path: `/v1/orders?status=scheduled&order=oldest&limit=500&${STALE}`, gap: 2_000, idle: 10_000, wakes: /order/ },
-  { name: "collected", read: readCollected, gap: 500, idle: 10_000, wakes: /order_changed/ },
+  { name: "collected", read: readCollected, gap: 500, idle: 3_000, wakes: /order_changed/ },
   { name: "incidents", path: `/v1/incidents?open=true&${STALE}`, gap: 200, idle: 3_000, wakes: /incident/ },
   { name: "concerned", read: readConcerned, gap: 500, idle: 1_000, wakes: /incident/ },
   { name: "escalations", path: `/v1/escalations?${STALE}`, gap: 500, idle: 15_000, wakes: /escalated/ },

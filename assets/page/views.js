@@ -70,7 +70,7 @@ export const VIEWS = {
   tablet: SHIFT,
   wall: { wall: () => wall(picture) },
   report: { report: () => (access.in ? report() : []) },
-  menu: { editor: () => (access.in ? editor() : []) },
+  menu: { editor: () => (access.in && may("/v1/menu/document", "PUT") ? editor() : []) },
   setup: { setup: () => (access.in ? setup() : []) },
   people: { people },
 };

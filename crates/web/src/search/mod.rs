@@ -30,7 +30,12 @@ impl Search {
         }
         let text = fold(words.trim().trim_start_matches('#'));
         let phone = (!text.contains(char::is_alphabetic)).then(|| Phone::parse(&text));
-        Ok(Self { words: words.split_whitespace().map(list_spellings).collect(), phone, text, skips_guests: false })
+        Ok(Self {
+            words: words.replace(',', " ").split_whitespace().map(list_spellings).collect(),
+            phone,
+            text,
+            skips_guests: false,
+        })
     }
 
     /// Returns a search that ignores names and phone numbers. A match would reveal them.
@@ -55,7 +60,8 @@ impl Search {
 
     fn matches_name(&self, name: &str) -> bool {
         let names = list_spellings(name);
-        self.words.iter().all(|word| names.iter().any(|name| word.iter().any(|word| name.contains(word))))
+        !self.words.is_empty()
+            && self.words.iter().all(|word| names.iter().any(|name| word.iter().any(|word| name.contains(word))))
     }
 
     fn matches_phone(&self, stored: &str) -> bool {
@@ -97,9 +103,19 @@ mod tests {
         let ticket =
             Ticket { display_number: "A7".into(), guest_name: "Zoë Müller".into(), reference: "Shop/0042".into() };
         let finds = |words, phone| Search::parse(Some(words)).unwrap().matches("web-1", Some(41), &ticket, phone);
-        for words in
-            ["41", "#41", "a7", "WEB-1", "mull zoe", "Mueller", "0042", "0171 2345678", "+49 171 2345678", "5678", ""]
-        {
+        for words in [
+            "41",
+            "#41",
+            "a7",
+            "WEB-1",
+            "mull zoe",
+            "Mueller, Zoe",
+            "0042",
+            "0171 2345678",
+            "+49 171 2345678",
+            "5678",
+            "",
+        ] {
             assert!(finds(words, "+49 (171) 234-5678") && finds(words, "0171/2345678"), "{words}");
         }
         for words in ["4", "7", "web", "zoe meier", "678", "0171 2345679", "%", "0000"] {
