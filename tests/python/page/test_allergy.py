@@ -304,7 +304,8 @@ def test_head_office_marks_conflicts_and_adds_allergy_on_receipt(chain, page):
     page.click(".receipt .add-allergy")
     page.click("#addendum [value=nuts]")
     page.fill("#addendum [name=staff_note]", "severe")
-    unanswered = {"status": "ACCEPTED", "requested_allergens": ["nuts"]}
+    order = next(it for it in chain.call("GET", "/v1/orders")["items"] if it["id"].startswith("counter-"))
+    unanswered = order | {"status": "ACCEPTED", "requested_allergens": ["nuts"]}
     page.route("**/v1/orders/counter-*", lambda route: route.fulfill(json=unanswered))
     page.click("#addendum .main")
     expect(page.locator("#addendum [role=alert]")).to_contain_text("Call the kitchen")

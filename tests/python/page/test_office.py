@@ -173,8 +173,8 @@ def test_rollback_restores_recipe_that_backend_never_knew(chain, office):
     expect(office.locator(".doubts")).to_contain_text("Funghi (kitchen2)")
     office.click("button[name=anyway]")
     wait_for_price("kitchen2", new)
+    # The kitchens undo only what the rollout did, so the page has nothing to warn of.
     office.click("button[name=rollback]")
-    office.click("button[name=anyway]")
     for kitchen in ["kitchen1", "kitchen2"]:
         wait_for_price(kitchen, own)
 
@@ -295,7 +295,7 @@ def test_kitchen_is_run_from_afar(chain, office):
     office.uncheck("#remote-hours [name=always]")
     inspect(office, "office-hours", schemes=("light",))
     tap("Save")
-    expect(office.locator("#remote-hours [role=status]")).to_have_text("Saved")
+    expect(office.locator("#remote-hours [role=status]")).to_have_text("Saved.")
     assert read("/v1/kitchen/hours")["hours"]["weekly"]["mon"] == ["11:00-22:00"]
 
 

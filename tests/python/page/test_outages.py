@@ -113,7 +113,8 @@ def test_pizza_that_is_taken_out_has_its_ticket_and_label(kitchen, visit):
     expect(page.locator("#labels[open] img")).to_have_count(1)
     page.keyboard.press("Escape")
     show(page, "wall")
-    expect(page.locator(".tile .allergy-band")).to_have_text("ALLERGY: nuts")
+    expect(page.locator(".tile-pizza").first).to_contain_text("Slow")
+    assert "nuts" not in page.inner_text("#wall"), "guests can see the wall"
     shoot(page, "rescue-wall")
 
 

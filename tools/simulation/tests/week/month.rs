@@ -7,8 +7,8 @@ use brigade_backend::store::{AuditEntry, Holder, Role};
 use brigade_net::tls::Dialer;
 use brigade_report::{Period, build_report};
 use brigade_web::calendar::Calendar;
+use rand::SeedableRng;
 use rand::rngs::StdRng;
-use rand::{RngExt, SeedableRng};
 use serde_json::Value;
 
 use crate::chain::{Chain, play_and_inspect};
@@ -60,7 +60,7 @@ fn draw_happenings(seed: u64, days: u64) -> Vec<(u64, usize, Happening)> {
     let mut rng = StdRng::seed_from_u64(seed);
     let mut happenings = Vec::new();
     for (shop, day) in (0..SHOPS.len()).flat_map(|shop| (1..days).map(move |day| (shop, day))) {
-        let kinds = [Happening::Price(rng.random_range(800..1_400)), Happening::Failover, Happening::WriteOff];
+        let kinds = [Happening::Price(801 + 17 * day as u32), Happening::Failover, Happening::WriteOff];
         let mut times = (0..100).map(|_| draw_time(&mut rng, START + day * DAY..START + (day + 1) * DAY));
         let open = times.find(|wall| SHOPS[shop].takes_orders_for_now(*wall));
         happenings.extend(open.map(|wall| (wall, shop, kinds[(shop + day as usize) % kinds.len()])));
