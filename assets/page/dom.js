@@ -98,6 +98,8 @@ function update(node, want) {
     if (node.data !== String(want)) node.data = want;
     return;
   }
+  // A description is never changed, so the same one needs no work.
+  if (node.made === want) return;
   const before = node.made.props;
   for (const name of Object.keys(before)) if (!(name in want.props)) set(node, name, null);
   for (const [name, value] of Object.entries(want.props)) if (name === "style" || before[name] !== value) set(node, name, value);

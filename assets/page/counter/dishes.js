@@ -11,6 +11,8 @@ import { drawMark } from "./guard.js";
 
 /** Number of dishes that are drawn. The search finds the others. */
 const SHOWN_MAX = 150;
+/** Number of dishes in the first draw of a category. They fill the screen, and the next draw adds the others. */
+const FIRST_MAX = 60;
 
 /** @param {OfferView} offer */
 export const nameOffer = offer => offer.title || offer.recipe;
@@ -18,12 +20,16 @@ export const nameOffer = offer => offer.title || offer.recipe;
 export class DishList {
   search = "";
   category = "";
+  #shownMax = SHOWN_MAX;
   /** The sorted offers are kept until the menu changes. */
   #sorted = {
     menu: /** @type {unknown} */ (null),
     offers: /** @type {OfferView[]} */ ([]),
     categories: /** @type {string[]} */ ([]),
   };
+
+  /** @type {WeakMap<OfferView, { state: string, button: unknown }>} A slow tablet can't describe every dish again at each tap. */
+  #buttons = new WeakMap();
 
   /**
    * @param {(offer: OfferView) => void} add
@@ -68,6 +74,8 @@ export class DishList {
     const found = offers.filter(offer =>
       this.search ? matches(this.search, nameOffer(offer), offer.category) : !category || offer.category === category,
     );
+    const shown = found.slice(0, this.#shownMax);
+    this.#shownMax = SHOWN_MAX;
     const tab = (/** @type {string} */ name) =>
       h(
         "button",
@@ -102,7 +110,7 @@ export class DishList {
       h(
         "div.dishes",
         { key: "dishes" },
-        found.slice(0, SHOWN_MAX).map(offer => this.#drawDish(offer, countChosen(offer.recipe), isBusy)),
+        shown.map(offer => this.#drawDish(offer, countChosen(offer.recipe), isBusy)),
         found.length > SHOWN_MAX && h("p.soft", { key: "more" }, t("page.more", { count: found.length - SHOWN_MAX })),
         menu && found.length === 0 && h("p.soft", { key: "none" }, t("counter.nothing_found")),
       ),
@@ -113,6 +121,7 @@ export class DishList {
   /** @param {string} category */
   #choose(category) {
     Object.assign(this, { category, search: "" });
+    this.#shownMax = FIRST_MAX;
     /** @type {HTMLInputElement} */ (document.querySelector(".finder input")).value = "";
     this.changed();
   }
@@ -123,6 +132,18 @@ export class DishList {
    * @param {boolean} isBusy
    */
   #drawDish(offer, chosen, isBusy) {
+    const state = JSON.stringify([chosen, isBusy, this.conflicts.find(offer.recipe)]);
+    if (this.#buttons.get(offer)?.state !== state)
+      this.#buttons.set(offer, { state, button: this.#describeDish(offer, chosen, isBusy) });
+    return this.#buttons.get(offer)?.button;
+  }
+
+  /**
+   * @param {OfferView} offer
+   * @param {number} chosen
+   * @param {boolean} isBusy
+   */
+  #describeDish(offer, chosen, isBusy) {
     return h(
       "button.dish",
       {

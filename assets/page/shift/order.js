@@ -36,10 +36,10 @@ const dialog = /** @type {HTMLDialogElement} */ (document.getElementById("order"
 
 const findStage = (/** @type {Order} */ { status }) => (["ACCEPTED", "IN_PROGRESS"].includes(status) ? "OPEN" : status);
 
-// Each button leads to a dialog or a view of its own, so this one gets out of the way first.
-dialog.addEventListener("click", ({ target }) => target instanceof HTMLButtonElement && dialog.close(), {
-  capture: true,
-});
+// Each button leads to a dialog or a view of its own, so this one gets out of the way first. A correction returns to it.
+const leave = (/** @type {Event} */ { target }) =>
+  target instanceof HTMLButtonElement && !target.matches(".correct") && dialog.close();
+dialog.addEventListener("click", leave, { capture: true });
 
 /**
  * The dialog closes once its order is ready, handed out or cancelled, because its actions then change.

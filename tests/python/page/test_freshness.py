@@ -191,7 +191,7 @@ def test_ready_order_shows_total_and_code_and_is_corrected(kitchen, visit, local
     expect(page.locator("#correction [role=alert]")).to_contain_text("030 4321")
     inspect(page, f"correction-{locale}", schemes=("light",))
     page.click("#correction .main")
-    expect(page.locator("#correction")).to_have_count(0)
+    expect(page.locator("#order-title")).to_contain_text("Müller")
     (order,) = kitchen.get("/v1/orders?search=mueller")["items"]
     assert (order["phone"], order["table"], order["status"]) == ("030 4321", "4", "READY")
 
@@ -278,6 +278,7 @@ class Shift:
         page.fill("#correction [name=phone]", self.saved[name]["phone"])
         page.click("#correction .main")
         expect(page.locator("#correction")).to_have_count(0)
+        page.click("#order .close")
 
     def change_price(self, _):
         set_price(self.kitchen, self.chance.randrange(800, 1500))

@@ -90,7 +90,7 @@ def test_taps_are_quick_in_large_kitchen_on_slow_tablet(start_kitchen, visit):
     recipe = {key: value for key, value in kitchen.get("/v1/recipes/margherita").items() if key != "version"}
     for n in range(400):
         kitchen.put(f"/v1/recipes/dish{n}", recipe | {"title": f"Dish {n}", "category": f"Group {n % 8}"})
-        kitchen.put(f"/v1/orders/o{n}", {"items": [f"dish{n}"], "guest_name": f"Guest {n}"})
+        kitchen.put(f"/v1/orders/o{n}", {"items": [f"dish{n}"], "guest_name": f"Guest {n}", "promise_ms": 10**7})
     kitchen.ask("/v1/kitchen/hold", {})
     page = visit(kitchen, "counter", width=1024, height=768)
     page.evaluate(MEASURE_TAPS)
@@ -98,7 +98,7 @@ def test_taps_are_quick_in_large_kitchen_on_slow_tablet(start_kitchen, visit):
     rounds = [
         ("counter", [".dish >> nth=0", ".topping >> nth=0", ".choices .done", ".step-count >> nth=1"]),
         ("counter", [".categories button >> nth=2", ".categories button >> nth=0", ".basket .quiet >> nth=0"]),
-        ("whole", [".ticket.order .face >> nth=0", "#order .correct", "#correction [type=button]"]),
+        ("whole", [".ticket.order .face >> nth=0", "#order .correct", "#correction [type=button]", "#order .close"]),
     ]
     times = {}
     for view, selectors in rounds * 5:
