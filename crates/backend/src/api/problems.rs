@@ -269,7 +269,9 @@ impl From<ExchangeError> for Problem {
             ExchangeError::Unknown(kitchen) => {
                 Self::new(Kind::UnknownKitchen, detail).with("kitchen", kitchen.as_str())
             }
-            ExchangeError::Invalid(_) | ExchangeError::Outdated => Self::new(Kind::Invalid, detail),
+            ExchangeError::Invalid(_) | ExchangeError::Outdated | ExchangeError::SecondCluster => {
+                Self::new(Kind::Invalid, detail)
+            }
             ExchangeError::Overloaded(error) => error.into(),
             ExchangeError::Store(error) => error.into(),
         }

@@ -67,6 +67,11 @@ pub enum ExchangeError {
         Rules::OLDEST
     )]
     Outdated,
+    /// A restored or recreated kitchen calls while the original still does.
+    #[error(
+        "another cluster is connected as this kitchen. If this one is a restored copy, stop it, or run `brigade ctl backend disconnect` here. Otherwise, stop the other one"
+    )]
+    SecondCluster,
     /// The database has more urgent work. Nothing was stored.
     #[error(transparent)]
     Overloaded(#[from] Overloaded),
@@ -110,6 +115,7 @@ impl Exchange {
     ) -> Result<ExchangeAnswer, ExchangeError> {
         checking::check(request).map_err(ExchangeError::Invalid)?;
         let began_ms = self.core.now().ms;
+        self.refuse_second_cluster(kitchen, &request.series).await?;
         self.refuse_outdated(kitchen, request).await?;
         if !request.responses.is_empty() {
             Box::pin(self.store_responses(kitchen, request)).await?;
@@ -119,7 +125,7 @@ impl Exchange {
             let has_sole_kitchen = self.kitchens.directory().count() == 1;
             self.core.note_kitchen_clock(kitchen, wall, has_sole_kitchen);
         }
-        self.kitchens.directory().note_contact(kitchen, self.core.now());
+        self.kitchens.directory().note_caller(kitchen, &request.series, self.core.now());
         self.announce(kitchen, false);
         // The futures that use the database are boxed, so that a waiting long poll does not carry their size.
         let mut absorbed = match self.absorb_routinely(kitchen, request, wait_ms, &signal).await? {
@@ -161,6 +167,19 @@ impl Exchange {
             answer.ordered_rules = row.ordered_rules;
         }
         Ok(answer)
+    }
+
+    /// A backup contains the kitchen's token, so a restored copy would otherwise get the kitchen's orders, and report outcomes for them.
+    /// The cluster that is connected keeps its place until it has been silent for `unreachable_ms`.
+    async fn refuse_second_cluster(&self, kitchen: &Id, series: &Id) -> Result<(), ExchangeError> {
+        if !self.kitchens.directory().may_have_other_caller(kitchen, series, self.core.options(), self.core.now()) {
+            return Ok(());
+        }
+        // A kitchen that has been registered again has no series.
+        match Box::pin(self.core.store().kitchen(kitchen)).await? {
+            Some(row) if !row.series.is_empty() && row.series != series.as_str() => Err(ExchangeError::SecondCluster),
+            Some(_) | None => Ok(()),
+        }
     }
 
     pub(crate) fn limit_wait_ms(&self, request: &ExchangeRequest, waiting: Waiting) -> Millis {

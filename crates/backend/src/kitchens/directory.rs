@@ -51,6 +51,8 @@ struct Entry {
     recent: u64,
     /// Time of the last exchange that this instance has handled, or read of in a bulletin.
     heard_ms: Option<Millis>,
+    /// The series of the last exchange that this instance has handled itself, and the time of that exchange.
+    caller: Option<(Id, Millis)>,
     details: Option<(u64, Arc<Menu>)>,
 }
 
@@ -164,7 +166,8 @@ impl Directory {
         }
         let Some(entry) = self.kitchens.get_mut(&id) else {
             let profile = profile.unwrap_or_default();
-            self.kitchens.insert(id, Entry { row, profile, unconfirmed: 0, recent: 0, heard_ms: None, details: None });
+            let entry = Entry { row, profile, unconfirmed: 0, recent: 0, heard_ms: None, caller: None, details: None };
+            self.kitchens.insert(id, entry);
             self.nearby.take();
             return true;
         };
@@ -192,6 +195,7 @@ impl Directory {
         rows.into_iter().for_each(|(row, profile)| _ = self.put(row, Some(profile), now));
         for (id, entry) in &mut self.kitchens {
             entry.heard_ms = old.kitchens.get(id).and_then(|old| old.heard_ms);
+            entry.caller = old.kitchens.get(id).and_then(|old| old.caller.clone());
         }
     }
 
@@ -210,6 +214,23 @@ impl Directory {
         if let Some(entry) = self.kitchens.get_mut(kitchen) {
             (entry.heard_ms, entry.row.contact_wall) = (Some(now.ms), entry.row.contact_wall.max(now.wall));
         }
+    }
+
+    /// Records that a cluster with this series has made contact with this instance.
+    pub(crate) fn note_caller(&mut self, kitchen: &Id, series: &Id, now: Now) {
+        self.note_contact(kitchen, now);
+        if let Some(entry) = self.kitchens.get_mut(kitchen) {
+            entry.caller = Some((series.clone(), now.ms));
+        }
+    }
+
+    /// Returns true if the kitchen has made contact recently, and this instance does not know that it did so with this series.
+    pub(crate) fn may_have_other_caller(&self, kitchen: &Id, series: &Id, options: &Options, now: Now) -> bool {
+        let is_recent = |ms: Millis| now.ms.saturating_sub(ms) < options.unreachable_ms;
+        self.kitchens.get(kitchen).is_some_and(|entry| {
+            let is_same = entry.caller.as_ref().is_some_and(|(last, ms)| last == series && is_recent(*ms));
+            entry.heard_ms.is_some_and(is_recent) && !is_same
+        })
     }
 
     /// Returns true if the kitchen is in service, but has contacted no instance since this one first read its row.
@@ -376,7 +397,7 @@ impl Directory {
     }
 
     fn describe<'a>(&self, entry: &'a Entry, options: &Options, now: Now) -> Listing<'a> {
-        let Entry { row, profile, unconfirmed, recent, details, heard_ms: _ } = entry;
+        let Entry { row, profile, unconfirmed, recent, details, heard_ms: _, caller: _ } = entry;
         let (report, state) = (row.report.as_ref().unwrap_or(&NO_REPORT), self.state_of(row, options, now));
         Listing { row, profile, report, state, unconfirmed: *unconfirmed, recent: *recent, details: details.as_ref() }
     }

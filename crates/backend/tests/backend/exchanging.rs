@@ -57,9 +57,27 @@ both! {
         let mut line = site.first.register("k1").await;
         (0..5).for_each(|_| line.kitchen.report_news(News::Kitchen { status: "NORMAL".to_owned() }));
         assert_eq!(line.turn(0).await.acknowledged, 5);
+        site.first.wait_out_old_cluster();
         (line.kitchen.series, line.kitchen.next) = (id("s2"), 1);
         line.kitchen.report_news(News::Kitchen { status: "NORMAL".to_owned() });
         assert_eq!(line.turn(0).await.acknowledged, 1);
+    }
+
+    async fn restored_copy_is_refused_until_original_falls_silent(site: Site) {
+        site.first.stop_clock();
+        let mut line = site.first.register("k1").await;
+        site.first.place("o1").await;
+        let original = json!(line.kitchen.request());
+        let copy = ExchangeRequest { series: id("copy"), ..line.kitchen.request() };
+        let (status, body) = line.try_send(&id("k1"), &json!(copy), 0).await;
+        assert_eq!(status, StatusCode::UNPROCESSABLE_ENTITY, "{body}");
+        assert!(body["detail"].as_str().unwrap().contains("another cluster"), "{body}");
+        line.finish().await;
+        assert_eq!(site.first.status("o1").await, "READY");
+
+        site.first.wait_out_old_cluster();
+        line.send(&copy, 0).await;
+        assert_eq!(line.try_send(&id("k1"), &original, 0).await.0, StatusCode::UNPROCESSABLE_ENTITY);
     }
 
     async fn exchange_with_another_kitchens_token_is_forbidden(site: Site) {

@@ -128,6 +128,7 @@ both! {
         line.turn(0).await;
         for series in ["open", "ready"] {
             line.kitchen.allergies.clear();
+            site.first.wait_out_old_cluster();
             line.kitchen.series = id(series);
             line.kitchen.next = 1;
             line.answer_changes(None).await;

@@ -132,6 +132,7 @@ both! {
         put(&site, "o1/items", json!({ "items": ["funghi"] })).await;
         let number = line.turn(0).await.changes[0].number;
         answer_change(&mut line, number, "funghi", None).await;
+        site.first.wait_out_old_cluster();
         let mut request = line.kitchen.request();
         request.series = id("restored");
         request.first = 1;

@@ -335,6 +335,7 @@ scenes! {
         scene.restore().await;
         scene.check_in().await;
 
+        scene.api().wait_out_old_cluster();
         (scene.one.kitchen.series, scene.one.kitchen.next) = (id("restored"), 1);
         let changes = scene.one.turn(0).await.changes;
         let mut notes: Vec<_> = changes.iter().map(|sent| (sent.order.as_str(), sent.details.as_ref().map(|new| new.note.as_str()))).collect();
@@ -395,6 +396,7 @@ async fn receipt_of_another_kitchen_or_order_proves_nothing() {
             brigade_protocol::recall::RecalledOrder { order: id(order), status: Progress::Ready, ..real.clone() };
         scene.two.kitchen.orders.insert(id(order), forged);
     }
+    scene.api().wait_out_old_cluster();
     (scene.two.kitchen.series, scene.two.kitchen.next) = (id("other"), 9);
     assert!(scene.two.turn(0).await.recall.is_some());
     scene.check_in().await;

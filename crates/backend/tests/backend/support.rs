@@ -150,6 +150,11 @@ impl Instance {
         self.stopped_at.get_or_init(read_clocks);
     }
 
+    /// Lets as much time pass as a kitchen must be silent before its restored copy may call.
+    pub fn wait_out_old_cluster(&self) {
+        self.ahead_ms.fetch_add(Options::default().unreachable_ms, Ordering::Relaxed);
+    }
+
     async fn start_with_clock(mut options: Options, stopped_at: Arc<OnceLock<[u64; 2]>>) -> Self {
         let root = options.operator_token.get_or_insert_with(|| "r".repeat(40)).clone();
         let (stop, ahead_ms) = (CancellationToken::new(), Arc::new(AtomicU64::new(0)));

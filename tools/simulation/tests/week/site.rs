@@ -5,7 +5,7 @@ use std::io;
 
 use brigade_api::hours::HoursBody;
 use brigade_backend::store::OrderRow;
-use brigade_backend::{Backend, Waiting};
+use brigade_backend::{Backend, ExchangeError, Waiting};
 use brigade_controller::config::SiteConfig;
 use brigade_controller::leader::backend_sync::recall::{OrderRecords, read_page};
 use brigade_controller::leader::backend_sync::request::RequestContent;
@@ -125,7 +125,11 @@ impl<'a> Site<'a> {
                 let (index, event, text) = (kitchen.meta().index, "line".to_owned(), String::new());
                 asked.logs.push(LogLine { index, wall, event, order: None, device: None, text });
             }
-            let answered = backend.exchange.exchange(&id, &asked, Waiting::No).await.unwrap();
+            let answered = match backend.exchange.exchange(&id, &asked, Waiting::No).await {
+                // A restore takes no time here, so the backend still expects the original.
+                Err(ExchangeError::SecondCluster) => return,
+                answered => answered.unwrap(),
+            };
             assert!(answered.acknowledged <= kitchen.meta().feed_last, "the kitchen would ignore {answered:?}");
             self.follow(&answered, wall, record);
             record.calls.insert((self.index, wall));
