@@ -291,7 +291,7 @@ fn exit_code_distinguishes_refusal_usage_error_and_unreachable_api() {
 }
 
 #[test]
-fn times_are_the_kitchens_in_tables_and_utc_in_json() {
+fn times_are_the_kitchens_in_arguments_and_tables_and_utc_in_json() {
     let kitchen = Kitchen::open_with(|node| node.more += "[site]\ntime_zone = \"Asia/Tokyo\"\n");
     let show = |words: &[&str]| {
         let mut command = brigade(&[&["ctl", "--api", &kitchen.api(), "menu"], words].concat());
@@ -306,6 +306,12 @@ fn times_are_the_kitchens_in_tables_and_utc_in_json() {
     let shown = show(&[]);
     assert!(shown.stdout.contains(&format!("until {day}T19:04 ")), "{}", shown.stdout);
     assert!(shown.stderr.contains("Times are in Asia/Tokyo"), "{}", shown.stderr);
+    for (typed, utc) in
+        [(format!("{day}T19:05"), format!("{day}T10:05:00")), ("19:06".to_owned(), "T10:06:00".to_owned())]
+    {
+        let marked = show(&["sold-out", "recipe", "funghi", "--until", &typed, "--json"]);
+        assert!(marked.stdout.contains(&utc), "{typed}: {}{}", marked.stdout, marked.stderr);
+    }
 }
 
 #[test]

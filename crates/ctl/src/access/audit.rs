@@ -11,7 +11,7 @@ use crate::orders::escape;
 use crate::orders::names::resolve_order;
 use crate::output::table::table;
 use crate::output::time::time;
-use crate::time_argument::parse_limit;
+use crate::time_argument::{TimeArgument, parse_limit, resolve_time};
 use crate::{Failure, Out, Session, parse, raw_items, text};
 
 /// Maximum number of records per request.
@@ -36,10 +36,10 @@ pub struct Audit {
     outcome: Option<Outcome>,
     /// Start at this business day or time: 2026-07-28 or 2026-07-28T12:34:56-06:00.
     #[arg(long, value_parser = parse_limit)]
-    from: Option<String>,
+    from: Option<TimeArgument>,
     /// End before this business day or time.
     #[arg(long, value_parser = parse_limit)]
-    to: Option<String>,
+    to: Option<TimeArgument>,
     /// Number of recent records to show; 0 shows all.
     #[arg(long, default_value_t = 50)]
     limit: u64,
@@ -63,18 +63,18 @@ enum Outcome {
 
 impl Audit {
     /// Returns the filters as a query string, without the limit.
-    fn query(&self) -> String {
+    async fn build_query(&self, session: &Session) -> Result<String, Failure> {
         let outcome = self.outcome.and_then(|o| o.to_possible_value()).map(|o| o.get_name().to_owned());
         let named = [
             ("actor", &self.by),
             ("action", &self.action),
             ("object", &self.object),
             ("outcome", &outcome),
-            ("from", &self.from),
-            ("to", &self.to),
+            ("from", &resolve_time(session, self.from.as_ref()).await?),
+            ("to", &resolve_time(session, self.to.as_ref()).await?),
         ];
         let said = named.into_iter().filter_map(|(name, value)| Some((name, value.as_ref()?)));
-        said.map(|(name, value)| format!("&{name}={}", escape(value))).collect()
+        Ok(said.map(|(name, value)| format!("&{name}={}", escape(value))).collect())
     }
 }
 
@@ -82,7 +82,7 @@ pub async fn run(session: &Session, mut audit: Audit, out: Out<'_>) -> Result<()
     if let Some(name) = audit.object.as_ref().and_then(|object| object.strip_prefix("orders/")) {
         audit.object = Some(format!("orders/{}", resolve_order(session, name).await?));
     }
-    let query = audit.query();
+    let query = audit.build_query(session).await?;
     let mut records = latest(session, &query, if audit.limit == 0 { u64::MAX } else { audit.limit }, 0).await?;
     records.reverse();
     if !audit.follow {

@@ -21,6 +21,7 @@ use brigade_protocol::offer::{Offer, OptionOffer};
 use super::{Failure, Out, Session, text};
 use crate::output::table::table;
 use crate::output::time::time;
+use crate::time_argument::{TimeArgument, parse_expiry, resolve_time};
 
 #[derive(Clone, Debug, Default, Subcommand)]
 pub enum Menu {
@@ -32,8 +33,8 @@ pub enum Menu {
         #[command(flatten)]
         article: Article,
         /// Time or business day at which the mark ends: 18:00 or 2026-07-28. [default: none]
-        #[arg(long, value_name = "TIME", value_parser = super::time_argument::parse_expiry)]
-        until: Option<String>,
+        #[arg(long, value_name = "TIME", value_parser = parse_expiry)]
+        until: Option<TimeArgument>,
     },
     /// Remove a sold-out mark.
     Available(Article),
@@ -64,6 +65,7 @@ pub async fn run(session: &Session, menu: Menu, out: Out<'_>) -> Result<(), Fail
         Menu::Confirm(asked) => return confirmation::confirm(session, asked, out).await,
         Menu::Show => session.client.get("/v1/menu").await?,
         Menu::SoldOut { article: Article { kind, id }, until } => {
+            let until = resolve_time(session, until.as_ref()).await?;
             post("/v1/menu/sold-out", json!({ "kind": kind, "id": id, "until": until })).await?
         }
         Menu::Available(Article { kind, id }) => post("/v1/menu/available", json!({ "kind": kind, "id": id })).await?,

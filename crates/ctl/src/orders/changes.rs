@@ -11,6 +11,7 @@ use super::item::Pizzas;
 use super::names::resolve_order;
 use super::{escape, path};
 use crate::confirm::Confirm;
+use crate::time_argument::{TimeArgument, parse_due_time, resolve_time};
 use crate::{Failure, Session};
 
 #[derive(Clone, Debug, Subcommand)]
@@ -26,8 +27,8 @@ pub enum Change {
         /// Order ID or number, such as 22 or 22@yesterday.
         id: String,
         /// New time at which the order should be ready, such as 19:00 or 2027-03-14T19:00+01:00.
-        #[arg(long, value_name = "TIME", group = "edit", value_parser = crate::time_argument::parse_due_time)]
-        ready_at: Option<String>,
+        #[arg(long, value_name = "TIME", group = "edit", value_parser = parse_due_time)]
+        ready_at: Option<TimeArgument>,
         /// Make the order as soon as possible.
         #[arg(long, group = "edit", conflicts_with = "ready_at")]
         now: bool,
@@ -83,6 +84,7 @@ pub(crate) async fn send(session: &Session, mut change: Change) -> Result<Value,
             request_items(&id, &allergy, json!({ "items": pizzas.into_items() }))
         }
         Change::Edit { id, ready_at, now, note, staff_note, allergy } => {
+            let ready_at = resolve_time(session, ready_at.as_ref()).await?;
             let time = (now || ready_at.is_some()).then(|| ("ready_at", json!(ready_at)));
             let notes = [("note", note), ("staff_note", staff_note)].map(|(name, own)| Some((name, json!(own?))));
             let body = Value::from_iter(time.into_iter().chain(notes.into_iter().flatten()));

@@ -24,6 +24,7 @@ use super::{Failure, Out, Session, parse, span, text};
 use crate::output::table::{pairs, table};
 use crate::output::time::time;
 use crate::output::zone::name_zone;
+use crate::time_argument::{TimeArgument, parse_due_time, resolve_time};
 use allergies::AllergyOptions;
 use item::Pizzas;
 use names::resolve_order;
@@ -140,8 +141,8 @@ impl Default for Orders {
 #[derive(Clone, Debug, clap::Args)]
 pub struct Details {
     /// Schedule the order to be ready at this time, such as 19:00 or 2027-03-14T19:00+01:00.
-    #[arg(long, value_name = "TIME", conflicts_with = "within_s", value_parser = super::time_argument::parse_due_time)]
-    ready_at: Option<String>,
+    #[arg(long, value_name = "TIME", conflicts_with = "within_s", value_parser = parse_due_time)]
+    ready_at: Option<TimeArgument>,
     /// Short number that staff call out.
     #[arg(long)]
     display_number: Option<String>,
@@ -169,10 +170,10 @@ pub struct Details {
 
 impl Details {
     /// Adds the optional order fields to `body`. Unset fields are omitted.
-    fn add_to(self, body: &mut Value) {
+    async fn add_to(self, session: &Session, body: &mut Value) -> Result<(), Failure> {
         *body = self.allergy.add_to(body.take());
         let fields = [
-            ("ready_at", self.ready_at),
+            ("ready_at", resolve_time(session, self.ready_at.as_ref()).await?),
             ("display_number", self.display_number),
             ("guest_name", self.guest),
             ("phone", self.phone),
@@ -184,6 +185,7 @@ impl Details {
         for (name, value) in fields.into_iter().filter(|(_, value)| value.is_some()) {
             body[name] = value.into();
         }
+        Ok(())
     }
 }
 
@@ -218,7 +220,7 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
             if let Some(note) = note {
                 body["note"] = note.into();
             }
-            details.add_to(&mut body);
+            details.add_to(session, &mut body).await?;
             if let Some(s) = within_s {
                 body["promise_ms"] = s.saturating_mul(1_000).into();
             }

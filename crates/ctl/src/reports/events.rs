@@ -12,7 +12,7 @@ use brigade_api::kitchen::order::OrderView;
 use crate::orders::names::resolve_order;
 use crate::orders::{escape, path};
 use crate::output::time::time;
-use crate::time_argument::parse_limit;
+use crate::time_argument::{TimeArgument, parse_limit, resolve_time};
 use crate::{Failure, Out, Session, parse, raw_items, text};
 
 #[derive(Clone, Debug, Args)]
@@ -31,10 +31,10 @@ pub struct Events {
     device: Option<String>,
     /// Start at this business day or time: 2026-07-28 or 18:30.
     #[arg(long, value_parser = parse_limit)]
-    from: Option<String>,
+    from: Option<TimeArgument>,
     /// End before this business day or time.
     #[arg(long, value_parser = parse_limit)]
-    to: Option<String>,
+    to: Option<TimeArgument>,
 }
 
 impl Events {
@@ -49,8 +49,8 @@ impl Events {
             ("order", &id),
             ("order_number", &number.flatten()),
             ("device", &self.device),
-            ("from", &self.from),
-            ("to", &self.to),
+            ("from", &resolve_time(session, self.from.as_ref()).await?),
+            ("to", &resolve_time(session, self.to.as_ref()).await?),
         ];
         Ok(named.into_iter().filter_map(|(name, value)| Some(format!("&{name}={}", escape(value.as_ref()?)))).collect())
     }

@@ -12,13 +12,13 @@ use std::path::{Path, PathBuf};
 use clap::Subcommand;
 use serde_json::{Map, Value, json};
 
+use brigade_api::WrittenTime;
 use brigade_api::kitchen::food_safety::FoodPage;
-use brigade_api::rfc3339;
 use brigade_host::clock::wall_ms;
 use brigade_host::files;
 
 use crate::orders::escape;
-use crate::time_argument::parse_limit;
+use crate::time_argument::{TimeArgument, parse_limit, resolve_time};
 use crate::{Failure, Out, Session, text};
 use chain::Checked;
 
@@ -31,10 +31,10 @@ pub enum FoodSafety {
     Export {
         /// Start at this business day or time: 2026-07-28 or 2026-07-28T12:34:56-06:00.
         #[arg(long, value_parser = parse_limit)]
-        from: Option<String>,
+        from: Option<TimeArgument>,
         /// End before this business day or time.
         #[arg(long, value_parser = parse_limit)]
-        to: Option<String>,
+        to: Option<TimeArgument>,
         /// Output file. [default: standard output]
         #[arg(long)]
         out: Option<PathBuf>,
@@ -45,10 +45,10 @@ pub enum FoodSafety {
         file: PathBuf,
         /// Start at this business day or time: 2026-07-28 or 2026-07-28T12:34:56-06:00.
         #[arg(long, value_parser = parse_limit)]
-        from: Option<String>,
+        from: Option<TimeArgument>,
         /// End before this business day or time.
         #[arg(long, value_parser = parse_limit)]
-        to: Option<String>,
+        to: Option<TimeArgument>,
         /// Language of the workbook.
         #[arg(long, value_parser = ["en", "de"])]
         language: Option<String>,
@@ -67,57 +67,63 @@ pub enum FoodSafety {
 
 impl Default for FoodSafety {
     fn default() -> Self {
-        Self::Export { from: Some(rfc3339(wall_ms().saturating_sub(86_400_000))), to: None, out: None }
+        let yesterday = WrittenTime::Instant(wall_ms().saturating_sub(86_400_000));
+        Self::Export { from: Some(TimeArgument::Written(yesterday)), to: None, out: None }
     }
 }
 
 pub async fn run(session: &Session, what: FoodSafety, out: Out<'_>) -> Result<(), Failure> {
     match what {
         FoodSafety::Export { from, to, out: None } => {
-            export(session, from, to, std::io::stdout().is_terminal(), out).await.map(drop)
+            let period = build_period(session, from, to).await?;
+            export(session, &period, std::io::stdout().is_terminal(), out).await.map(drop)
         }
         FoodSafety::Export { from, to, out: Some(path) } => {
-            let records = export_to(session, from, to, &path).await?;
+            let records = export_to(session, &build_period(session, from, to).await?, &path).await?;
             let said = json!({ "records": records, "file": path.to_string_lossy() });
             session.print(out, &said, |_: &Value| format!("Exported {records} records to {}\n", path.display()))
         }
         FoodSafety::Workbook { file, from, to, language } => {
-            let named = [("from", from), ("to", to), ("language", language)].into_iter();
-            let query: String =
-                named.filter_map(|(name, value)| Some(format!("&{name}={}", escape(&value?)))).collect();
+            let language = language.map(|language| format!("&language={language}")).unwrap_or_default();
+            let query = build_period(session, from, to).await? + &language;
             super::report::save_download(session, &format!("/v1/food-safety?format=xlsx{query}"), file, out).await
         }
         FoodSafety::Verify { file, live } => verify(session, &file, live, out).await,
     }
 }
 
+/// Returns the period as part of a query string.
+async fn build_period(
+    session: &Session,
+    from: Option<TimeArgument>,
+    to: Option<TimeArgument>,
+) -> Result<String, Failure> {
+    let mut query = String::new();
+    for (name, limit) in [("from", from), ("to", to)] {
+        let time = resolve_time(session, limit.as_ref()).await?;
+        query.extend(time.map(|time| format!("&{name}={}", escape(&time))));
+    }
+    Ok(query)
+}
+
 /// Exports to a temporary file and renames it when done, so that a partial export can't be mistaken for a complete one.
-async fn export_to(session: &Session, from: Option<String>, to: Option<String>, path: &Path) -> Result<usize, Failure> {
+async fn export_to(session: &Session, period: &str, path: &Path) -> Result<usize, Failure> {
     let mut part = path.as_os_str().to_owned();
     part.push(".part");
     let file = |why| Failure::File { path: path.to_owned(), why };
     let mut written = BufWriter::new(File::create(&part).map_err(file)?);
-    let records = export(session, from, to, false, &mut written).await?;
+    let records = export(session, period, false, &mut written).await?;
     written.into_inner().map_err(|e| file(e.into_error()))?.sync_all().map_err(file)?;
     files::rename(Path::new(&part), path).map_err(file)?;
     Ok(records)
 }
 
 /// Exports page by page, so that the export can continue from another replica if one fails.
-async fn export(
-    session: &Session,
-    from: Option<String>,
-    to: Option<String>,
-    is_terminal: bool,
-    out: Out<'_>,
-) -> Result<usize, Failure> {
-    let named =
-        |name: &str, value: Option<String>| value.map(|v| format!("&{name}={}", escape(&v))).unwrap_or_default();
-    let span = named("from", from) + &named("to", to);
+async fn export(session: &Session, period: &str, is_terminal: bool, out: Out<'_>) -> Result<usize, Failure> {
     let (mut cursor, mut records) = ("0".to_owned(), 0);
     loop {
         let page: FoodPage =
-            session.client.get_as(&format!("/v1/food-safety?limit={PAGE}&cursor={cursor}{span}")).await?;
+            session.client.get_as(&format!("/v1/food-safety?limit={PAGE}&cursor={cursor}{period}")).await?;
         if records == 0 {
             write!(out, "{}\r\n", text(&page.header))?;
         }
