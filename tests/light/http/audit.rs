@@ -97,7 +97,7 @@ async fn write_attempts_are_audited_but_reads_are_not() {
     let operations = operations(&router).await;
     let settings = call(&router, "GET", "/v1/kitchen/settings", None).await;
     let (mut known, mut changes, mut secrets) = (0, 0, vec![ADMIN.to_owned()]);
-    // The routes of an upgrade need a whole node.
+    // The routes of an upgrade need a whole node, so tests/system/members/headline.rs checks their records.
     for &(method, path, _) in RULES.iter().filter(|(_, path, _)| !path.starts_with("/v1/upgrade")) {
         let mut body = (method != "GET").then(|| body(method, path, &settings));
         if let Some(revision) = body.as_mut().and_then(|body| body.get_mut("revision")) {

@@ -233,7 +233,8 @@ def restore_after_fire(month, devices):
         month.type_section("operate/backups.md", "Copy the backups to another place", box1="new1")
         rclone = "rclone --config /var/lib/brigade/rclone.conf"
         name = max(name for name in box.run(f"{rclone} lsf safe:").split() if time.strftime("-%Y%m") in name)
-        assert b"main-street" not in (month.network.folder / "shared/elsewhere" / name).read_bytes()
+        copies = (month.network.folder / "shared/elsewhere").iterdir()
+        assert not any(b"main-street" in path.read_bytes() for path in copies)
         box.run(f"{rclone} copyto safe:{name} kitchen.backup")
         month.type_section("operate/recovery.md", "After a fire", box4="new1", box5="new2", box6="new3")
         (question,) = (one for one in read(box, "incidents list")["items"] if one["kind"] == "menu_restored")

@@ -66,7 +66,7 @@ class Kitchen:
                 return request(api + path, body, method, self.token, key)
             except urllib.error.HTTPError as error:
                 # On a busy machine, one replica may miss the leader's answer.
-                if error.code == 503 and body is None and api != self.apis[len(self.apis)]:
+                if error.code == 503 and body is None and method in (None, "GET") and api != self.apis[len(self.apis)]:
                     continue
                 raise AssertionError(f"{path}: {error.read().decode()}") from error
             except OSError:

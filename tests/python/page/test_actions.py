@@ -174,5 +174,5 @@ def test_basket_does_not_overwrite_note_from_elsewhere(kitchen, visit):
     page.fill(".changing [name=staff_note]", "ring twice")
     kitchen.ask("/v1/orders/later", {"note": "NUT ALLERGY"}, "PATCH")
     page.click(".changing .main")
-    expect(page.locator(".changing [role=alert]")).to_contain_text("Someone else")
+    expect(page.locator(".changing .warn[role=alert]")).to_contain_text("Someone else")
     assert kitchen.get("/v1/orders/later")["note"] == "NUT ALLERGY"

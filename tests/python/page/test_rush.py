@@ -42,7 +42,8 @@ class Hand:
     """Aims at a ready ticket, and taps that spot a moment later."""
 
     def __init__(self, page):
-        self.page, self.random, self.sent, self.ignored = page, random.Random(1), [], 0
+        self.page, self.random, self.sent = page, random.Random(1), []
+        self.ignored = self.judged = 0
         page.on("request", lambda request: self.sent.extend(re.findall(r"/orders/([\w-]+)/collection$", request.url)))
         page.evaluate(WATCH_PRESSES)
 
@@ -56,8 +57,10 @@ class Hand:
             if self.page.locator("#dialog[open]", has_text="^XZ").count():
                 submit_dialog(self.page)
             self.page.keyboard.press("Escape")
-            is_guarded = self.page.evaluate("window.pressedAt") - target["seenAt"] < SETTLE_MS
-            assert not is_guarded or set(self.sent) - before <= set(re.findall(r"guest-\d+", target["text"]))
+            # A hand that a busy machine has delayed for longer may rightly hit a newer button.
+            if self.page.evaluate("window.pressedAt") - target["seenAt"] < SETTLE_MS:
+                assert set(self.sent) - before <= set(re.findall(r"guest-\d+", target["text"]))
+                self.judged += 1
             self.ignored += set(self.sent) == before
 
     def tap_until(self, what, condition):
@@ -84,7 +87,8 @@ def test_each_box_gets_label_and_no_tap_goes_astray(start_kitchen, visit):
         printer.lacks_paper = False
         hand.tap_until("all hand-outs", lambda: len(list_guests(kitchen, "collected")) == 60)
         check_labels(printer, list_guests(kitchen, "collected"))
-    print(f"{hand.ignored} taps were ignored")
+    print(f"{hand.judged} taps were judged, and {hand.ignored} were ignored")
+    assert hand.judged >= 30
     page.click(".hand-outs")
     inspect(page, "rush-hand-outs")
     page.locator("#hand-outs .found button").nth(4).click()

@@ -130,6 +130,8 @@ def test_maintenance_of_baking_oven_leads_through_drain(kitchen, visit):
         card.locator(".device-name").click()
         confirm_dialog(page, choice)
         expect(card.locator(".state")).to_have_text(state)
+    # A simulated camera may reject any pizza.
+    assert {it["reason"] for it in kitchen.get("/v1/orders/slow")["discarded"]} <= {"JUDGED_BAD"}
     kitchen.ask(f"/v1/devices/{oven}/resume", {"actor": "ann"})
 
 

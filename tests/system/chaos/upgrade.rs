@@ -48,9 +48,12 @@ fn rolling_upgrade_activates_new_rules_version_without_losing_orders() {
         members.into_iter().find(|m| m["node"] == leader)?["rules"].as_u64()
     });
     assert_eq!(old, u64::from(RELEASED), "the old node must be listed with its rules version");
-    // A real older release can't read the request at all.
+    let (status, problem) = send_new_request(&kitchen);
     if std::env::var_os("CHAOS_OLD_PROGRAM").is_none() {
-        assert_eq!(send_new_request(&kitchen), (409, "rules-too-old".to_owned()));
+        assert_eq!((status, problem.as_str()), (409, "rules-too-old"));
+    } else {
+        // A real older release can't read the request at all.
+        assert!((400..500).contains(&status), "{status} {problem}");
     }
     kitchen.upgrade(leader);
     kitchen.order(1);

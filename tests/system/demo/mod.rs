@@ -1,6 +1,7 @@
 //! Tests the whole product with `brigade demo`: with embedded brokers, while leaders are being killed, and with a real mosquitto.
 //!
-//! According to the devices' own record, no pizza may be lost, made twice or burnt.
+//! According to the devices' own record, no pizza may be lost, made twice or burnt. Whether one burns depends on real time, so the
+//! two that CI runs beside all others leave that to the `demo` suite's tests with a jam and with secured failovers.
 
 mod control;
 mod endless;
@@ -100,6 +101,14 @@ fn leader_crashes_cause_no_loss_or_duplication() {
     assert_eq!(output.status.success(), report["burnt"] == 0, "{report}");
     let failovers = report["failover_ms"].as_array().map_or(0, Vec::len);
     assert!(failovers > 0, "no leader was killed while orders were open: {report}");
+}
+
+#[test]
+fn jam_burns_only_pizzas_that_no_robot_can_reach() {
+    let (report, output) = run_demo(&["--orders", "12", "--pizzas", "1", "--speed", SPEED, "--jam-robots-times", "1"]);
+    assert_all_delivered_safely(&report, 12, 12);
+    assert_eq!(report["burnt"], report["burnt_in_jams"], "{report}");
+    assert!(output.status.success() && report["jams"].as_u64() > Some(0), "{report}");
 }
 
 #[test]

@@ -87,6 +87,9 @@ fn kitchen_keeps_old_rules_and_reminds_of_them_until_upgrade_is_finished() {
     wait_for("nothing but a decision", || site.get(1, "/v1/upgrade")["finish_waits_for"].is_null().then_some(()));
     assert_eq!(site.get(1, "/v1/cluster")["rules"], old);
     site.finish_upgrade();
+    site.ctl_done(&["upgrade", "restarts", "by-hand"]);
+    let audit = site.ctl_done(&["audit", "--json"]);
+    assert!(audit.contains("is finished") && audit.contains("restarts become"), "{audit}");
 }
 
 #[test]

@@ -95,6 +95,7 @@ impl Figures {
             goal("orders lost", "", AtMost(0.0), counted(|f| f.lost)),
             goal("work done twice", "", AtMost(0.0), counted(|f| f.doubled)),
             goal("elections under load", "", AtMost(0.0), self.elections()),
+            // The beats that detect a silent leader take about half of this.
             goal("CPU usage of an idle replica", "%", AtMost(3.0), idle(|i| &i.cpu_pct)),
             goal("memory of an idle replica", "MiB", AtMost(40.0), idle(|i| &i.resident_mib)),
         ]

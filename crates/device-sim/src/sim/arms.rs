@@ -81,3 +81,20 @@ impl World {
         self.arms.lock().collision.clone()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn second_arm_collides_only_in_taken_opening() {
+        let place = |device: &str, lane| Place::new(device.parse::<Id>().unwrap(), lane);
+        for (slot, has_one_door, collides) in [(0, false, true), (1, false, false), (1, true, true)] {
+            let mut arms = Arms::default();
+            arms.doors.extend(has_one_door.then(|| place("oven1", 0).device));
+            arms.start_motion(&place("arm1", 0), Some(place("oven1", 0)), true);
+            arms.start_motion(&place("arm2", 0), Some(place("oven1", slot)), false);
+            assert_eq!(arms.collision.is_some(), collides, "slot {slot}, one door: {has_one_door}");
+        }
+    }
+}

@@ -216,6 +216,15 @@ fn arms_wait_for_tap_after_power_cut_and_then_recover() {
     run_seeds(6, &|seed, is_shown| run_power_cut_with_late_tap(&setups, seed, is_shown));
 }
 
+/// Shows that the judge can fail.
+#[test]
+fn kitchen_whose_all_clear_never_comes_is_not_judged_as_recovered() {
+    let mut shift = open_shift(&list_equipped(Rules::NEWEST)[0], 0, false);
+    shift.sim.all_clear.away_until = shift.sim.now + 86_400_000;
+    cut_power(&mut shift, 0);
+    assert!(judge_recovery(shift, 0, Locks::Judged).failure.is_some());
+}
+
 #[test]
 fn output_returns_after_nodes_freeze_until_pizzas_burn() {
     let is_chosen = |it: &Setup| it.name == "default" && !it.is_guarded;

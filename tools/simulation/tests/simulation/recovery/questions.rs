@@ -91,7 +91,7 @@ fn needs_person(shift: &Shift, loss: &Loss, incident: &Incident, locked_before: 
         | Question::SlotDisputed { place, .. }
         | Question::RemoveFromOven { place, .. } => is_lost(place) || is_beyond_robots(shift, loss, place),
         // A simulated oven has a thermometer from its first cold spell until its next restart.
-        Question::NoTemperature { .. } => true,
+        Question::NoTemperature { .. } => shift.sim.seen.0.contains_key("cold ovens"),
         // These are about the floor, the counter or a guest, and stop no device.
         Question::PizzaFell { .. }
         | Question::RemoveFromCounter { .. }
