@@ -184,6 +184,7 @@ fn every_field_of_a_request_is_personal_or_listed_as_impersonal() {
         "accept_allergen_conflicts",
         "destination",
         "display_number",
+        "expected_total",
         "items",
         "kitchen",
         "priority",
