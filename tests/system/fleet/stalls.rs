@@ -59,7 +59,7 @@ impl Kitchen {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[should_panic(expected = "unexpected question allergen_removed")]
+#[should_panic(expected = "unexpected question precaution_kept")]
 async fn cook_fails_test_on_unexpected_question() {
     let _alone = crate::fleet::ONE_FLEET.lock().await;
     let mut fleet = Fleet::open(Plan::of(1)).await;
