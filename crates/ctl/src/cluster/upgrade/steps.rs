@@ -141,7 +141,7 @@ fn show(stop: Option<&str>, steps: &[Step], is_complete: bool) -> String {
         }
     }
     text + &match (is_complete, steps.len()) {
-        (false, _) => format!("This kitchen is older than 0.4.0, so read the earlier sections of {MANUAL_PATH} too.\n"),
+        (false, _) => "This kitchen is older than 0.4.0, so read the earlier steps in CHANGELOG.md too.\n".to_owned(),
         (true, 0) => format!("No step is ahead of this kitchen. If you have skipped one, see {MANUAL_PATH}.\n"),
         (true, _) => format!("Steps for things that this kitchen does not have are left out. {MANUAL_PATH} has all.\n"),
     }
@@ -161,9 +161,8 @@ mod tests {
     }
 
     #[test]
-    fn each_recent_row_of_the_manual_is_a_step_with_known_subjects() {
-        let recent = MANUAL.split("## From 0.3.0").next().unwrap();
-        let rows = recent.lines().filter(|line| line.starts_with("| ") && !line.starts_with("| Concerns"));
+    fn each_row_of_the_manual_is_a_step_with_known_subjects() {
+        let rows = MANUAL.lines().filter(|line| line.starts_with("| ") && !line.starts_with("| Concerns"));
         assert_eq!(list_steps().len(), rows.count());
         for Step { subjects, condition, action, .. } in list_steps() {
             let is_known = |word| word == ALL || SUBJECTS.iter().any(|(subject, ..)| *subject == word);
