@@ -100,11 +100,12 @@ pub fn form(path: &Path, error: &figment::Error) -> Error {
         Kind::Message(why) => format!("{:?}: {}", keys.join("."), why.lines().collect::<Vec<_>>().join(" ")),
         other => format!("{:?}: {other}", keys.join(".")),
     };
-    let of_environment = error.metadata.as_ref().is_some_and(|m| m.name.contains("environment"));
-    let place = match &error.kind {
-        Kind::UnknownField(name, _) if of_environment => variable(error, &within(name)),
-        _ if of_environment => variable(error, &keys.join(".")),
-        _ => path.display().to_string(),
+    // A table that both the file and the environment contribute to is reported as the file's.
+    let source = error.origins().iter().map(|origin| &*origin.metadata.name).min_by_key(|name| is_environment(name));
+    let place = match (&error.kind, source.filter(|name| is_environment(name))) {
+        (Kind::UnknownField(name, _), Some(source)) => variable(source, &within(name)),
+        (_, Some(source)) => variable(source, &keys.join(".")),
+        (_, None) => path.display().to_string(),
     };
     Error::Form { place, why }
 }
@@ -114,9 +115,13 @@ fn is_secret(key: &str) -> bool {
     !key.ends_with("_per_token") && words.iter().any(|word| key.trim_end_matches("_file").ends_with(word))
 }
 
+fn is_environment(source: &str) -> bool {
+    source.contains("environment variable")
+}
+
 /// Returns the name of a key's environment variable, for error messages.
-fn variable(error: &figment::Error, key: &str) -> String {
+fn variable(source: &str, key: &str) -> String {
     // The name of the source has the variables' prefix in backticks.
-    let prefix = error.metadata.as_ref().and_then(|source| source.name.split('`').nth(1)).unwrap_or("BRIGADE_");
+    let prefix = source.split('`').nth(1).unwrap_or("BRIGADE_");
     format!("environment variable {prefix}{}", key.replace('.', "__").to_uppercase())
 }
