@@ -121,6 +121,20 @@ pub fn label_and_erase(line: &mut Line) {
     }
 }
 
+pub fn correct_guest(line: &mut Line) {
+    let order = json!({ "id": "misheard", "items": ["plain"], "priority": 0, "ticket": { "guest_name": "Ann" } });
+    line.send(json!({ "place_order": order }));
+    // The second correction is refused, because its writer has not seen the first.
+    for (name, table) in [("Anne", "7"), ("Anna", "8")] {
+        let destination = json!({ "destination": "table", "table": table });
+        let edit = json!({
+            "contact": { "guest_name": name, "phone": "0171 234", "destination": destination },
+            "previous": { "note": "", "contact": { "guest_name": "Ann" } },
+        });
+        line.send(json!({ "change_order": { "order": "misheard", "change": { "edit": edit } } }));
+    }
+}
+
 pub fn settle_doubts(line: &mut Line) {
     use crate::precautions::send;
     use brigade_kitchen::backend::following::Occasion;

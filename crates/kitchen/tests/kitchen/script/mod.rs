@@ -23,7 +23,7 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 39] = [
+const CHAPTERS: [fn(&mut Line); 40] = [
     people::set_up,
     people::manage_tokens_and_webhooks,
     people::enrol,
@@ -48,6 +48,7 @@ const CHAPTERS: [fn(&mut Line); 39] = [
     counter::serve_allergic_guests,
     counter::serve_family,
     counter::label_and_erase,
+    counter::correct_guest,
     counter::settle_doubts,
     absence::leave_kitchen_alone,
     arms::stop_inside_ovens,
