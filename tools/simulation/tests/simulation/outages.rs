@@ -12,6 +12,9 @@ use crate::run::Simulation;
 /// Number of simulated kitchens for each figure, unless SEEDS is set.
 const KITCHENS: u64 = 100;
 
+/// The longest outage that must cost no pizza.
+const HARMLESS_MS: Millis = 20_000;
+
 /// Pizza losses, summed over all simulated kitchens.
 #[derive(Default)]
 struct Cost {
@@ -52,16 +55,17 @@ fn setting<T: std::str::FromStr>(name: &str) -> Option<T> {
 }
 
 #[test]
-#[ignore = "only prints figures: see the top of this file"]
+#[ignore = "takes minutes: see the top of this file"]
 fn measure_pizzas_lost_in_outages() {
     let seeds = setting("SEEDS").unwrap_or(KITCHENS);
-    println!("{seeds} kitchens per row; pizzas per kitchen: remade, burnt in the oven, burnt and served");
+    println!("{seeds} kitchens per row; pizzas per kitchen: remade, burnt in the oven");
     for span_ms in setting("OUTAGE_MS").map_or(vec![0, 5_000, 20_000, 60_000, 120_000], |ms| vec![ms]) {
         for rules in setting("RULES").map_or(vec![Rules::NEWEST], |rules| vec![Rules(rules)]) {
             let Cost { remade, burnt, served } = cost(seeds, rules, span_ms);
             let each = |count: usize| count as f64 / seeds as f64;
-            let (remade, burnt, served) = (each(remade as usize), each(burnt), each(served));
-            println!("{:>4} s  rules {rules}  {remade:6.2} {burnt:6.2} {served:6.2}", span_ms / 1_000);
+            println!("{:>4} s  rules {rules}  {:6.2} {:6.2}", span_ms / 1_000, each(remade as usize), each(burnt));
+            assert_eq!(served, 0, "burnt pizzas were handed out");
+            assert!(span_ms > HARMLESS_MS || (remade, burnt) == (0, 0), "a short outage has cost pizzas");
         }
     }
 }
