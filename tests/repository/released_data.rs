@@ -20,6 +20,7 @@ const PINNED: &[(&str, &str)] = &[
     ("releases/9", "96ae9c51a4dae00c"),
     ("releases/10", "7275b70dbcf74749"),
     ("releases/11", "579b006e01810aca"),
+    ("releases/12", "16989c45cbc67f91"),
     ("migrations/1", "3e085fa3aa3dd9b2"),
     ("migrations/2", "eda19b8eac3ec5d4"),
     ("migrations/3", "119dd6ad2606a7f4"),
@@ -31,6 +32,7 @@ const PINNED: &[(&str, &str)] = &[
     ("migrations/9", "0d25eb328cbe49a1"),
     ("migrations/10", "912af9adc04f149d"),
     ("migrations/11", "71d15143b2d3062f"),
+    ("migrations/12", "dfa91403116d6268"),
     ("schemas/1", "23c5917a340d4265"),
     ("schemas/2", "32ce4c2a12b36720"),
     ("schemas/3", "99fa82becff2a41b"),
@@ -43,6 +45,7 @@ const PINNED: &[(&str, &str)] = &[
     ("schemas/10", "22b5cf2100d8c1b9"),
     ("schemas/11", "0c44ba26b3397b1a"),
     ("schemas/12", "9fda05f764c896ca"),
+    ("schemas/14", "6da9b2940cc115a3"),
 ];
 
 /// Returns a hash of the names and contents of a folder's files.

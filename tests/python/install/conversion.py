@@ -51,11 +51,11 @@ def back_up(boxes, options=""):
     return paths
 
 
-def unseal(path, box):
+def unseal(path, read_key):
     """Returns a plain backup. The standard tool opens a sealed one, and reads its passphrase only from a terminal."""
     if path.read_bytes().startswith(b"age-encryption.org/"):
         keyboard, terminal = os.openpty()
-        os.write(keyboard, box.run("brigade ctl backup --show-key").encode())
+        os.write(keyboard, f"{read_key().strip()}\n".encode())
         words = ["age", "--decrypt", path]
         path.write_bytes(subprocess.check_output(words, stdin=terminal, start_new_session=True))
         for end in (keyboard, terminal):
@@ -102,7 +102,8 @@ def stop_once_equal(boxes):
     kitchen.wait_until_redundant(boxes[0])
 
     def read_equal_rows():
-        first, *others = (read_rows(unseal(path, boxes[0])) for path in back_up(boxes))
+        paths = (unseal(path, lambda: boxes[0].run("brigade ctl backup --show-key")) for path in back_up(boxes))
+        first, *others = map(read_rows, paths)
         return all(rows == first for rows in others) and first
 
     rows = wait_for("equal rows on all nodes", read_equal_rows)
@@ -133,9 +134,14 @@ def three_nodes_of_each_release_open_whole_and_cook(network):
         check = boxes[0].start(f"brigade controller --check --config {boxes[0].state}/node.toml")
         assert (check.wait() == 0) == (rules >= OLDEST_RULES), check.output
         nodes = [start(box) for box in boxes]
-        assert list_open_orders(boxes[0]) >= OPEN_ORDERS
+        orders = list_open_orders(boxes[0])
+        assert orders >= OPEN_ORDERS
+        reference = read_rows(folder / "replayed.backup")
+        # Only the old leader has this order, so it is dropped if the other two elect one of themselves.
+        if "unanswered" not in orders:
+            reference = {key: value for key, value in reference.items() if b"orders/unanswered" not in value}
         assert "till" in [token["name"] for token in read(boxes[0], "tokens list")["items"]]
-        check_rows(stop_once_equal(boxes), read_rows(folder / "replayed.backup"), LASTING_TABLES)
+        check_rows(stop_once_equal(boxes), reference, LASTING_TABLES)
         is_old = rules < OLDEST_RULES
         assert sum(CONVERTED in node.output for node in nodes) == is_old
         assert all(len(list(box.state.glob("data/rules*/identity.json"))) == is_old for box in boxes)
@@ -148,9 +154,11 @@ def backup_of_each_release_is_restored_whole(network):
     for rules in sorted(int(path.parent.name) for path in RECORDINGS.glob("*/kitchen.tar.gz")):
         (box, *_), folder = unpack(network, rules)
         shutil.rmtree(box.state / "data")
-        box.run(f"brigade ctl restore {folder}/kitchen.backup --config {box.state}/node.toml")
+        key = folder / "recovery-key"
+        option = f"--recovery-key-file {key}" if key.exists() else ""
+        box.run(f"brigade ctl restore {folder}/kitchen.backup --config {box.state}/node.toml {option}")
         rows = read_rows(*back_up([box], f"--data-dir {box.state}/data"))
-        check_rows(rows, read_rows(folder / "kitchen.backup"), b"sr")
+        check_rows(rows, read_rows(unseal(folder / "kitchen.backup", key.read_text)), b"sr")
         summary = read(box, f"verify {box.home}/now.backup")
         assert (summary["rules"], summary["open_orders"]) == (max(rules, OLDEST_RULES), 1), summary
 

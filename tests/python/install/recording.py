@@ -56,6 +56,8 @@ def record(network):
         path.write_text(text.replace("[raft]", SNAPSHOTS) if "[raft]" in text else f"{text}\n{SNAPSHOTS}\n")
         kitchen.restart(box).wait_for_output("Running in the foreground")
     kitchen.wait_until_redundant(boxes[0])
+    kitchen.declare_guard(boxes[0])
+    kitchen.copy_recovery_key(boxes[0])
     code = invite(boxes[0], "device --uses 11")
     network["line"].start(f"brigade device --join {code}")
     # The devices find their stored keys by this code.
@@ -93,5 +95,5 @@ def record(network):
     with tarfile.open(folder / "kitchen.tar.gz", "w:gz") as archive:
         for machine in network.machines.values():
             add_machine(archive, machine)
-        for name in ("kitchen.backup", "replayed.backup", "code"):
+        for name in ("kitchen.backup", "replayed.backup", "code", "recovery-key"):
             archive.add(network.folder / name, name)

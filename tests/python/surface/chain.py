@@ -1,4 +1,4 @@
-"""Fills the tables that the backend has had since schema 5: areas, groups, rollouts, imports and late edits."""
+"""Fills the tables that the backend has had since schema 5: areas, groups, rollouts, imports, late edits and erasures."""
 
 from servers import Api
 
@@ -21,11 +21,13 @@ def fill_chain_tables(backend: Api, client_token: str, schema: int) -> list[str]
         paths.append("/v1/import-groups")
         # The order's kitchen has been killed, so this edit stays unanswered.
         backend.call("PATCH", "/v1/orders/ready", {"avoid_allergens": ["sesame"]}, client_token)
+    if schema >= 13:
+        backend.call("POST", "/v1/orders/cancelled/erasure", {})
     return paths
 
 
 def list_unused_tables(database: str, schema: int) -> set[str]:
-    """Returns the tables that the backend never writes to. Only instances that share a server exchange bulletins."""
-    unused = {"bulletins"} if database == "sqlite" else set()
+    """Returns the tables that a backend at rest leaves empty. Only instances that share a server exchange bulletins."""
+    unused = {"suspended_tokens", "relayed_requests"} | ({"bulletins"} if database == "sqlite" else set())
     # From schema 8 on, log lines are stored in batches.
     return unused | {"logs"} if schema >= 8 else unused

@@ -17,6 +17,9 @@ use super::support::{Kind, column, create_database, plain};
 const VOLATILE: [&str; 6] =
     [".promise_in_ms", ".promised_in_ms", ".ready_at_p50", ".ready_at_p95", "/k1.status", ".last_used"];
 
+/// The tables that have rows only between instances, after a restore, or during a request.
+const TRANSIENT: [&str; 3] = ["bulletins", "suspended_tokens", "relayed_requests"];
+
 /// Schema 2 marks the orders of operators, whose names may equal those of clients.
 const OPERATOR_MARK: &str = "operator:";
 
@@ -28,8 +31,8 @@ fn read_golden(schema: u32, file: &str) -> String {
 }
 
 fn list_recorded_schemas() -> Vec<u32> {
-    let count = brigade_testkit::repository().join("tests/golden/schemas").read_dir().unwrap().count();
-    (1..=count as u32).collect()
+    let folders = brigade_testkit::repository().join("tests/golden/schemas").read_dir().unwrap();
+    folders.map(|folder| folder.unwrap().file_name().to_str().unwrap().parse().unwrap()).collect()
 }
 
 /// Returns a query for each table that selects the table's present columns as text.
@@ -60,8 +63,8 @@ async fn read_rows(pool: &AnyPool, queries: &BTreeMap<String, String>) -> BTreeM
         let read = |row: &sqlx::any::AnyRow, n| row.get::<String, _>(n).trim_start_matches(OPERATOR_MARK).to_owned();
         let mut rows: Vec<Vec<String>> =
             rows.iter().map(|row| (0..row.len()).map(|n| read(row, n)).collect()).collect();
-        // Only instances that share a PostgreSQL server exchange bulletins. A database that began with batches has no single log lines.
-        let is_unused = table == "bulletins" || (table == "logs" && queries.contains_key("log_batches"));
+        // A database that began with batches has no single log lines.
+        let is_unused = TRANSIENT.contains(&&**table) || (table == "logs" && queries.contains_key("log_batches"));
         assert!(!rows.is_empty() || is_unused, "table {table} is empty");
         rows.sort();
         tables.insert(table.clone(), rows);
@@ -112,6 +115,13 @@ async fn check_schema(kind: Kind, name: &str, schema: u32) -> Vec<String> {
     let pool = AnyPool::connect(&url).await.unwrap();
     sqlx::raw_sql(AssertSqlSafe(read_golden(schema, &format!("{name}.sql")))).execute(&pool).await.unwrap();
     let queries = list_queries(&pool, kind).await;
+    // Loading a dump counts as a restore, which would suspend the tokens. An upgrade keeps the tables in place.
+    if queries.contains_key("tokens_origin") {
+        sqlx::raw_sql("UPDATE tokens_origin SET table_oid = (SELECT table_oid FROM tokens_table)")
+            .execute(&pool)
+            .await
+            .unwrap();
+    }
     let before = read_rows(&pool, &queries).await;
     pool.close().await;
 
