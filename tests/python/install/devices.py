@@ -81,8 +81,11 @@ def stolen_device_code_cannot_replace_a_device_or_add_a_node(network):
     arm.start(f"brigade robot --join {code} --kind before-oven --exec true").wait_for_output("Paired")
     pair = f"brigade robot --join {code} --kind before-oven --exec true"
     assert "another machine is paired" in thief.fail(pair)
-    for name in ("all", "ctl", "a:b"):
-        assert "can't be a device's name" in thief.fail(f"{pair} --name {name}")
+    assert "can't be a device's name" in thief.fail(f"{pair} --name a:b")
+    # The adapter refuses these names itself, but a thief needs no adapter.
+    for name in ("all", "ctl"):
+        status, problem = call(box1, "/v1/enrolment/devices", read_secret(code), {"key": KEY, "devices": [name]})
+        assert status >= 400 and "can't be a device's name" in problem["detail"], problem
     node = {"key": KEY, "peer": "10.0.0.1:1", "api": "10.0.0.1:2", "broker": None, "sync_ms": 1, "replace": None}
     for path, body in [("node", node), ("person", {"key": KEY})]:
         status, problem = call(box1, f"/v1/enrolment/{path}", read_secret(code), body)

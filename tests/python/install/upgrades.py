@@ -69,13 +69,17 @@ def nodes_check_a_new_program_and_restart_in_turn(network):
     assert roll_out(network, boxes)[0] is not leader
 
 
+def remove_rules_max(box):
+    path = box.state / "node.toml"
+    path.write_text(re.sub(r"(?m)^rules_max.*\n", "", path.read_text()))
+    kitchen.restart(box).wait_for_output("Running in the foreground")
+
+
 def postponement_outlives_its_node_and_ends_with_a_kept_backup(network):
     network["box1"].environment["BRIGADE_RULES_MAX"] = "11"
     lost, *boxes = kitchen.open_boxes(network)
     for box in boxes:
-        path = box.state / "node.toml"
-        path.write_text(re.sub(r"(?m)^rules_max.*\n", "", path.read_text()))
-        kitchen.restart(box).wait_for_output("Running in the foreground")
+        remove_rules_max(box)
     for box in (lost, *boxes):
         wait_for("the reminder", lambda box=box: "unfinished.rules_12" in list_causes(box))
     wait_for("the reason", lambda: "node 1 has rules_max" in boxes[0].fail("brigade ctl upgrade finish"))
@@ -84,6 +88,9 @@ def postponement_outlives_its_node_and_ends_with_a_kept_backup(network):
         process.wait_for_output("Running in the foreground")
     boxes.append(network["box4"])
     boxes[-1].serve(f"brigade join {invite(boxes[0], 'node')} --replace 1")
+    wait_for("the inherited limit", lambda: "node 4 has rules_max" in boxes[0].fail("brigade ctl upgrade finish"))
+    remove_rules_max(boxes[-1])
+    kitchen.wait_until_redundant(boxes[0])
     read(boxes[0], "cluster transfer --to 4")
     wait_for("the new node's reminder", lambda: "unfinished.rules_12" in list_causes(boxes[-1]))
     wait_for("nothing but a decision", lambda: read(boxes[-1], "upgrade")["finish_waits_for"] is None)

@@ -1,5 +1,8 @@
 //! Tests that a guest's data travels between the backend and a real kitchen, and that one request erases it on both sides.
 
+use std::time::Duration;
+
+use brigade_testkit::patience::wait_within;
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -14,7 +17,8 @@ async fn serve_guest(fleet: &Fleet, id: &str) {
     for found in search(fleet, "01712345678").await {
         assert_eq!(
             (&found[0]["id"], &found[0]["destination"], &found[0]["table"]),
-            (&json!(id), &json!("table"), &json!("7"))
+            (&json!(id), &json!("table"), &json!("7")),
+            "{found}"
         );
     }
     assert!(fleet.backend.request(Method::POST, &format!("{path}/erasure"), json!({})).await.is_err());
@@ -23,11 +27,14 @@ async fn serve_guest(fleet: &Fleet, id: &str) {
     wait_for_field(fleet, id, "status", json!("COLLECTED")).await;
 }
 
-/// Returns the orders that the backend finds, and those that the kitchen finds.
+/// Returns the orders that the backend finds, and those that the kitchen finds. A read that fails, as during an election, is repeated.
 async fn search(fleet: &Fleet, words: &str) -> [Value; 2] {
     let path = format!("/v1/orders?search={words}");
-    let at_backend = fleet.backend.request(Method::GET, &path, Value::Null).await.unwrap_or_default();
-    [at_backend, fleet.kitchens[0].client.get(&path).await.unwrap_or_default()].map(|page| page["items"].clone())
+    let ask_both = async || {
+        let at_backend = fleet.backend.request(Method::GET, &path, Value::Null).await.ok()?;
+        Some([at_backend, fleet.kitchens[0].client.get(&path).await?].map(|page| page["items"].clone()))
+    };
+    wait_within(Duration::from_secs(120), Duration::from_millis(100), "both searches", ask_both).await
 }
 
 async fn wait_until_erased(fleet: &Fleet) {

@@ -46,27 +46,23 @@ fn kitchen_founded_by_two_of_three_nodes_has_newest_rules_and_whole_configuratio
 }
 
 #[test]
-fn recipe_that_waits_for_pinned_founder_is_added_by_any_leader() {
-    let mut kitchen = describe_kitchen(CONFIG);
-    let pin = ("BRIGADE_RULES_MAX".to_owned(), "5".into());
+fn setting_that_waits_for_pinned_founder_is_applied_at_the_switch() {
+    let mut kitchen = describe_kitchen(&CONFIG.replace("[settings]", "[settings]\nmulti_door_ovens = [\"oven1\"]"));
+    let pin = ("BRIGADE_RULES_MAX".to_owned(), Rules::OLDEST.to_string().into());
     kitchen.nodes.values_mut().for_each(|node| node.environment.push(pin.clone()));
     kitchen.start(&[1, 2, 3]);
-    let plain = json!({ "title": "Plain", "prep_ms": 800, "transfer_ms": 200, "bake_ms": 3_000, "window_ms": 20_000,
-        "stale_ms": 60_000, "finish_ms": 600, "oven_program": "hot" });
-    wait_for("the settings", || {
-        (kitchen.get(1, "/v1/kitchen/settings").body["archive_orders_max"] == 100).then_some(())
-    });
-    wait_for("a recipe", || {
-        (200..300).contains(&kitchen.put(1, "/v1/recipes/plain", plain.clone()).status).then_some(())
-    });
-    wait_for("an order", || {
-        (200..300).contains(&kitchen.put(1, "/v1/orders/a", json!({ "items": ["plain"] })).status).then_some(())
-    });
-    assert_eq!(kitchen.get(1, "/v1/recipes/margherita").status, 404);
+    kitchen.wait_until_ready(&[1, 2, 3]);
+    kitchen.order(1, "first");
+    let settings = kitchen.get(1, "/v1/kitchen/settings").body;
+    assert_eq!(settings["archive_orders_max"], 100);
+    assert_ne!(settings["multi_door_ovens"], json!(["oven1"]));
     for node in kitchen.nodes.values_mut() {
         node.kill();
         node.environment.clear();
     }
     kitchen.start(&[1, 2, 3]);
-    wait_for("the configured recipe", || (kitchen.get(1, "/v1/recipes/margherita").status == 200).then_some(()));
+    wait_for("the switch", || (kitchen.post(1, "/v1/upgrade/finish", json!({})).status == 200).then_some(()));
+    wait_for("the configured setting", || {
+        (kitchen.get(1, "/v1/kitchen/settings").body["multi_door_ovens"] == json!(["oven1"])).then_some(())
+    });
 }
