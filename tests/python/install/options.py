@@ -33,8 +33,8 @@ class PremisesWithOptions(Premises):
         box.environment["BRIGADE_RULES_MAX"] = str(self.rules)
         super().open_first_box(box)
         del box.environment["BRIGADE_RULES_MAX"]
-        with (box.state / "node.toml").open("a") as file:
-            file.write(POLL)
+        path = box.state / "node.toml"
+        path.write_text(f"rules_max = {self.rules}\n{path.read_text()}{POLL}")
 
     def connect_backend(self, _code):
         home, path = self.office.home, find_configuration(self.office)
