@@ -72,6 +72,7 @@ def oven_bakes_through_a_killed_leader_and_follows_a_rotation(network):
         kitchen.restart(box)
         kitchen.wait_until_redundant(box)
     firmware = start_oven(oven, invite_firmware(boxes[0])).wait_for_output("Connected to mqtts://")
+    kitchen.declare_guard(boxes[0])
     code = kitchen.invite(boxes[0], "device --uses 2")
     for name, kind in (("arm1", "before-oven"), ("arm2", "after-oven")):
         kitchen.install_mechanics(network[name])
