@@ -1,4 +1,4 @@
-"""Fills the tables that the backend has had since schema 5: areas, groups, rollouts, imports, late edits and erasures."""
+"""Fills the tables that the backend has had since schema 5: areas, groups, rollouts, imports, edits and erasures."""
 
 from servers import Api
 
