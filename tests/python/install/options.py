@@ -10,6 +10,7 @@ import kitchen
 from kitchen import call, read
 from machines import wait_for
 from premises import Premises
+from upgrades import remove_rules_max
 
 SECRET = "a secret of the delivery platform"
 POLL = '\n[backend]\nmode = "poll"\n'
@@ -108,9 +109,7 @@ class PremisesWithOptions(Premises):
     def close(self):
         """Ends the postponement as `ctl upgrade finish` advises, and leaves the decision to head office."""
         for box in self.boxes:
-            path = box.state / "node.toml"
-            path.write_text(re.sub(r"(?m)^rules_max = .*\n", "", path.read_text()))
-            kitchen.restart(box).wait_for_output("Running in the foreground")
+            remove_rules_max(box)
             kitchen.wait_until_redundant(box)
         assert call(self.boxes[0], "/v1/cluster")[1]["rules"] == self.rules
         wait_for("the offer", lambda: self.read_health().get("finishable_rules"))
