@@ -38,7 +38,16 @@ def send_refused(chain, platform, order):
         chain.call("POST", f"/v1/imports/{platform}", order)
 
 
+def offer_pesto(chain):
+    times = dict(prep_ms=2000, transfer_ms=400, bake_ms=8000, window_ms=3000, stale_ms=45000, finish_ms=1500)
+    options = {"onions": {"title": "Onions"}}
+    recipe = {"title": "Pesto", "allergens": ["nuts"], "options": options, "oven_program": "funghi-320", **times}
+    chain.call("PUT", "/v1/configuration", {"recipes": {"pesto": recipe}})
+    wait_until("the dish is offered", lambda: "pesto" in str(chain.call("GET", "/v1/menu?kitchen=kitchen1")["items"]))
+
+
 def test_refused_order_of_each_platform_is_shown_whole(chain, page):
+    offer_pesto(chain)
     send_refused(chain, "deliverect", {"items": [None, 7, {"subItems": "?", "menu_options": 3}], "fulfillments": 1})
     for platform, order in {"deliverect": DELIVERECT, "square": SQUARE, "tastyigniter": TASTYIGNITER}.items():
         send_refused(chain, platform, order)
@@ -51,11 +60,7 @@ def test_refused_order_of_each_platform_is_shown_whole(chain, page):
 
 
 def test_answers_on_card_place_order_and_can_be_corrected(chain, page):
-    times = dict(prep_ms=2000, transfer_ms=400, bake_ms=8000, window_ms=3000, stale_ms=45000, finish_ms=1500)
-    options = {"onions": {"title": "Onions"}}
-    recipe = {"title": "Pesto", "allergens": ["nuts"], "options": options, "oven_program": "funghi-320", **times}
-    chain.call("PUT", "/v1/configuration", {"recipes": {"pesto": recipe}})
-    wait_until("the dish is offered", lambda: "pesto" in str(chain.call("GET", "/v1/menu?kitchen=kitchen1")["items"]))
+    offer_pesto(chain)
     send_refused(chain, "deliverect", DELIVERECT)
     (refused,) = chain.call("GET", "/v1/refused-imports")["items"]
     page.goto(chain.page_url)
