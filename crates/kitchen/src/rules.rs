@@ -106,6 +106,8 @@ predicates! {
     plans_once_per_batch: Self(12),
     /// A printer's fault can be a label that waits to be taken, or one that is too short.
     knows_label_faults: Self(12),
+    /// A pizza burns as early as it would if the kitchen's clock were 1% slow (`work::burning`).
+    allows_for_slow_clocks: Self(12),
 }
 
 /// The version of rows that name none, and so of a kitchen that has not applied any entry.

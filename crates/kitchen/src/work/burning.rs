@@ -31,6 +31,11 @@ fn margin_ms(window_ms: Millis) -> Millis {
     (window_ms / 10).min(1_000)
 }
 
+/// Returns the time that a slow clock may have lost while it measured this span. Clocks drift by at most 1%.
+fn compute_drift_ms(kitchen: &Kitchen, span_ms: Millis) -> Millis {
+    if kitchen.rules().allows_for_slow_clocks() { span_ms / 100 } else { 0 }
+}
+
 /// Returns the grace period in which an oven must report the end of a bake. The period starts at the planned end of the bake.
 pub(crate) fn compute_report_grace_ms(bake_ms: Millis) -> Millis {
     bake_ms / 100 + END_REPORT_MS
@@ -73,7 +78,8 @@ fn earliest_start(kitchen: &Kitchen, id: AttemptId) -> Millis {
 /// Returns the earliest possible end of a bake, and the time at which the pizza burns. If `ended` is None, the planned end is used.
 pub(super) fn window_after(kitchen: &Kitchen, id: PizzaId, ended: Option<&Attempt>) -> (Millis, Millis) {
     let (now, pizza) = (kitchen.now(), kitchen.pizzas.get(&id));
-    let by_recipe = pizza.and_then(|p| kitchen.recipes.for_pizza(p)).map_or(0, |recipe| recipe.window_ms);
+    let recipe = pizza.and_then(|p| kitchen.recipes.for_pizza(p));
+    let (bake_ms, by_recipe) = recipe.map_or((0, 0), |recipe| (recipe.bake_ms, recipe.window_ms));
 
     let end = match ended {
         Some(bake) => earliest_end(bake, now),
@@ -81,7 +87,10 @@ pub(super) fn window_after(kitchen: &Kitchen, id: PizzaId, ended: Option<&Attemp
     };
     let instructed = ended.or_else(|| kitchen.attempts.latest(id, Job::Bake)).and_then(|bake| bake.window_ms);
     let falls_at = pizza.and_then(|p| kitchen.devices.ride_of(p)).map_or(Millis::MAX, |ride| ride.falls_at);
-    (end, falls_at.min(end + instructed.unwrap_or(by_recipe)))
+    // If the oven has not said when the bake ended, only the kitchen's clock has timed it.
+    let is_assumed = ended.is_none_or(|bake| bake.times.is_some_and(|times| times.is_estimated));
+    let lost_ms = if is_assumed { compute_drift_ms(kitchen, bake_ms) } else { 0 };
+    (end, falls_at.min(end + instructed.unwrap_or(by_recipe).saturating_sub(lost_ms)))
 }
 
 /// Returns the deadline for the oven to report the end of a bake. After that, the kitchen assumes that the bake has ended.
@@ -136,7 +145,8 @@ pub(super) fn was_unloaded_too_late(kitchen: &Kitchen, id: PizzaId, unload: &Att
     let Some(pizza) = kitchen.pizzas.get(&id) else { return false };
     let robot_says = unload.ended_at(kitchen.now());
     let left_at = pizza.left_oven_at.map_or(robot_says, |oven_says| oven_says.min(robot_says));
-    pizza.burn_at.is_some_and(|burns_at| left_at + CLOCK_MARGIN_MS > burns_at)
+    let lost_ms = compute_drift_ms(kitchen, left_at.saturating_sub(pizza.bake_end.unwrap_or(left_at)));
+    pizza.burn_at.is_some_and(|burns_at| left_at + lost_ms + CLOCK_MARGIN_MS > burns_at)
 }
 
 /// Discards pizzas that an oven reports as overdue, even if the kitchen's own clock says otherwise.

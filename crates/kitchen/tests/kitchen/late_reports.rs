@@ -43,6 +43,31 @@ fn pizza_unloaded_during_outage_is_kept_only_if_timestamps_are_measured() {
 }
 
 #[test]
+fn pizza_is_burnt_if_slow_clock_could_hide_that_it_left_too_late() {
+    // A clock loses up to 400 ms during the window of 40 s.
+    for (spare_ms, expected) in [(600, vec![]), (400, vec![DiscardReason::Burnt])] {
+        let mut line = running(Job::Unload);
+        let left_at = line.pizza().burn_at.expect("the bake has ended") - spare_ms;
+        line.outage(50_000);
+        let ages = Ages { began_ms: Some(50_000), ended_ms: Some(line.now - left_at), is_measured: true };
+        report(&mut line, "a1", |r| r.tasks[0].ages = Some(ages));
+        assert_eq!(discards(&line), expected, "{spare_ms} ms before the window ended");
+    }
+}
+
+#[test]
+fn window_is_shorter_only_if_kitchen_alone_has_timed_bake() {
+    // A clock loses up to 200 ms during the bake of 20 s.
+    for (mute, window_ms) in [(0, 40_000), (u32::MAX, 39_800)] {
+        let mut line = baking(1, 1, 1);
+        line.device("oven1").faults.mute = mute;
+        line.until_state(S::Unloading);
+        let pizza = line.pizza();
+        assert_eq!(pizza.burn_at, pizza.bake_end.map(|end| end + window_ms));
+    }
+}
+
+#[test]
 fn late_report_of_incomplete_bake_discards_pizza() {
     for state in [S::Unloading, S::Finishing] {
         for end in [TaskState::Failed, TaskState::Cancelled, TaskState::Expired] {
