@@ -6,7 +6,6 @@
 
 use tracing::warn;
 
-use brigade_kitchen::recipe::NMinusOne;
 use brigade_kitchen::{ClusterId, Command, Kitchen, Recipe, Reply, Rules, Settings};
 
 use super::rules;
@@ -94,12 +93,10 @@ pub(super) async fn follow_upgrade(shared: &Shared, from: Rules) -> Option<()> {
 }
 
 /// Returns the configured settings if the kitchen still has the part of them that the rules version `from` supported. Settings that an
-/// operator has changed are kept. An upgrade alone does not switch a working kitchen to the default policy.
+/// operator has changed are kept.
 fn find_deferred_settings(kitchen: &Kitchen, wanted: &Settings, from: Rules) -> Option<Settings> {
     let (present, settings) = (kitchen.settings(), wanted.under(kitchen.rules()));
-    let is_only_policy = *present == Settings { n_minus_one: NMinusOne::Strict, ..settings.clone() };
-    let is_deferred = *present == wanted.under(from) && *present != settings;
-    (is_deferred && (!is_only_policy || is_new(kitchen))).then_some(settings)
+    (*present == wanted.under(from) && *present != settings).then_some(settings)
 }
 
 async fn propose(shared: &Shared, command: Command) -> Option<()> {
