@@ -140,6 +140,10 @@ def confirm_arms(box):
 def shorten_recipe(box):
     """Prepares a kitchen for a test that cooks without a person."""
     declare_guard(box)
+    put_quick_recipe(box)
+
+
+def put_quick_recipe(box):
     recipe = read(box, "recipes show margherita") | QUICK_TIMES
     (box.home / "margherita.json").write_text(json.dumps(recipe))
     read(box, "recipes put margherita margherita.json")

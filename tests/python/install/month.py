@@ -41,6 +41,13 @@ def read_old_file(name):
     return subprocess.check_output(shown, text=True)
 
 
+def read_old_script(name):
+    """Release 0.3.0 has no `prerm` of its own, so its package has only the generated part."""
+    listed = ["git", "-C", kitchen.DOCS, "ls-tree", "--full-tree", os.environ["MONTH_OLD_COMMIT"]]
+    exists = subprocess.check_output([*listed, f"cluster/debian/{name}"])
+    return read_old_file(f"debian/{name}") if exists else "#!/bin/sh\nset -e\n#DEBHELPER#\n"
+
+
 def pack_last_release(folder):
     """Returns the package with the program, the units and the scripts of the last release."""
     tree = folder / "last-release"
@@ -50,7 +57,7 @@ def pack_last_release(folder):
         unit.write_text(read_old_file(unit.name))
     for script in (tree / "DEBIAN" / name for name in ("postinst", "prerm", "postrm")):
         generated = re.findall(r"(?s)# Automatically added.*?# End automatically added section", script.read_text())
-        script.write_text(read_old_file(f"debian/{script.name}").replace("#DEBHELPER#", "\n".join(generated)))
+        script.write_text(read_old_script(script.name).replace("#DEBHELPER#", "\n".join(generated)))
     version = subprocess.check_output([tree / "usr/bin/brigade", "--version"], text=True).split()[1]
     control = tree / "DEBIAN/control"
     control.write_text(re.sub(r"(?m)^Version: [^-\n]+", f"Version: {version}", control.read_text()))
@@ -142,13 +149,15 @@ def open_and_upgrade(month):
     boxes, office, devices = old[:3], old[3], [old[4], *(month.add(name, ROBOT_PACKAGE) for name in ("oven", "arm2"))]
     with month.event("installation of the last release", boxes[0]):
         month.type_section("start/install.md", "Installation")
-        kitchen.shorten_recipe(boxes[0])
+        kitchen.put_quick_recipe(boxes[0])
     with month.event("upgrade", boxes[0]):
         for machine, unit in zip(old, ["brigade"] * 3 + ["brigade-backend", "brigade-arm"], strict=True):
             machine.install(PACKAGE)
             machine.run(f"systemctl restart {unit}")
         # The nodes convert their data once a majority runs the new release.
         kitchen.wait_until_redundant(boxes[0])
+        kitchen.declare_guard(boxes[0])
+        read(boxes[0], "upgrade finish")
     return boxes, office, devices
 
 
@@ -213,6 +222,8 @@ def live_through_a_month(network):
     boxes.pop().stop()
     assert "is down" in month.phone.wait_for("/kitchen", "kitchen.warning")
     boxes.append(month.add("box4", PACKAGE))
+    # The new node takes the copy command from the one that invites it.
+    month.type_section("operate/backups.md", "Copy the backups to another place", box1="box4")
     with month.event("stolen box", box):
         assert month.type_section("operate/tls.md", "Replace the keys") <= 3
     assert "refuses the old ones" in month.printed and "was offline" not in month.printed, month.printed

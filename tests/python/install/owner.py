@@ -11,7 +11,7 @@ from machines import wait_for
 from upkeep import check_finding
 
 ALLOW = '\n[webhooks]\nallow = ["10.0.0.0/8", "192.168.0.0/16"]\n'
-ALLOW_COMMAND = """brigade ctl config set 'webhooks.allow=["10.0.0.0/8"]'"""
+ALLOW_COMMAND = """brigade ctl config set 'webhooks.allow=["10.0.0.0/8", "192.168.0.0/16"]'"""
 
 
 class Phone:

@@ -156,7 +156,8 @@ def survive_broken_package(month, boxes, office):
     install_at_once(boxes, pack_broken(month.network.folder, "exits"))
     wait_for("the alert", lambda: any("runs its previous program" in text for *_, text in month.phone.messages))
     assert sorted(map(count_self_restarts, boxes)) == [0, 0, 1]
-    assert "not ready" in office.type_command("upgrade finish --group north")
+    answer = office.type_command("upgrade finish --group north")
+    assert "runs its previous program" in answer and "switches" not in answer, answer
     install_at_once(boxes, PACKAGE)
     office.wait_for_causes("unfinished.rules_12")
     assert sorted(map(count_self_restarts, boxes)) == [0, 0, 1], "all run this program already"
