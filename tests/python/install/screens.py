@@ -59,7 +59,8 @@ def end_access(admin, screen):
     expect(admin.get_by_role("button", name=f"Cancel link: {NAME}")).to_have_count(0)
     unused = invite_screen(admin)
     second_tab = admin.context.new_page()
-    second_tab.goto(unused)
+    # The link may name another replica, and a browser keeps a sign-in for each address.
+    second_tab.goto(f"{admin.evaluate('location.origin')}/#{unused.partition('#')[2]}")
     second_tab.get_by_role("button", name="Stay ").click()
     wait_for(second_tab, IS_LIVE)
     second_tab.close()
@@ -224,6 +225,7 @@ def head_office_and_each_role_see_only_their_actions(network):
         def sign_in(url, token, view):
             page = open_page(browser.new_context(locale="en-US", ignore_https_errors=True), faults)
             page.goto(f"{url}/#token={token}")
+            wait_for(page, "!location.hash.startsWith('#token=')")
             show(page, view)
             return page
 

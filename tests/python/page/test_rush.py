@@ -127,6 +127,7 @@ def test_last_of_400_open_orders_is_found(start_kitchen, visit):
 
 def test_head_office_finds_order_and_erases_its_guest(chain, page):
     order = {"items": ["margherita"], "guest_name": "Zoë Müller", "destination": "delivery", "phone": "030 123456"}
+    order["kitchen"] = "kitchen1"
     wait_until("a menu", lambda: chain.call("GET", "/v1/menu")["items"])
     chain.call("PUT", "/v1/orders/web-1", order)
     chain.call("POST", "/v1/orders/web-1/cancellation", {})
