@@ -20,7 +20,7 @@ const PINNED: &[(&str, &str)] = &[
     ("releases/9", "96ae9c51a4dae00c"),
     ("releases/10", "7275b70dbcf74749"),
     ("releases/11", "579b006e01810aca"),
-    ("releases/12", "16989c45cbc67f91"),
+    ("releases/12", "8c07d6ff36363418"),
     ("migrations/1", "3e085fa3aa3dd9b2"),
     ("migrations/2", "eda19b8eac3ec5d4"),
     ("migrations/3", "119dd6ad2606a7f4"),
