@@ -94,11 +94,14 @@ fn conveyor_is_limited_by_spacing_and_drops_pizzas_only_if_robots_fail() {
 }
 
 #[test]
-fn makespan_stays_near_lower_bound_and_nothing_burns_despite_timing_noise() {
+fn makespan_stays_near_lower_bound_and_few_pizzas_burn_despite_timing_noise() {
     let mut plan = plan("6/10/3", 100);
     (plan.noise_permille, plan.settings.n_minus_one) = (100, NMinusOne::Priced);
-    let outcome = run(&plan);
-    assert!(outcome.makespan_by_bound < 1.15 && outcome.burnt <= 1, "{} {}", outcome.makespan_by_bound, outcome.burnt);
+    // One late remake can add a tenth to a single run.
+    let outcomes: Vec<_> = (1..=50).map(|seed| run(&Plan { seed, ..plan.clone() })).collect();
+    let mean = outcomes.iter().map(|outcome| outcome.makespan_by_bound).sum::<f64>() / 50.0;
+    let burnt: u64 = outcomes.iter().map(|outcome| outcome.burnt).sum();
+    assert!(mean < 1.13 && burnt <= 25, "{mean} times the bound, and {burnt} of 5,000 pizzas burnt");
 }
 
 #[test]
